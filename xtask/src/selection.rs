@@ -60,7 +60,9 @@ impl<'a> Selection<'a> {
                     let hint = "its tests are in Python: run `cargo xtask python`";
                     ensure!(word != "spinglass-python", hint);
                     selection.only = crates.iter().find(|known| known.name == word).cloned();
-                    selection.filters.extend(selection.only.is_none().then_some(word));
+                    if selection.only.is_none() {
+                        selection.filters.push(word);
+                    }
                 }
             }
         }

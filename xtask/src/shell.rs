@@ -86,7 +86,9 @@ pub(crate) fn run_beside(name: &str, mut command: Command) -> Result<Finished> {
     let success = times::wait(&mut child)?.success();
     let _others_wait = (io::stdout().lock(), io::stderr().lock());
     println!("xtask: {name}: its output follows");
-    stdout.iter().for_each(|line| println!("    {line}"));
+    for line in stdout.iter() {
+        println!("    {line}");
+    }
     Ok(Finished { stdout, stderr: Vec::new(), success })
 }
 

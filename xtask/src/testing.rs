@@ -62,7 +62,9 @@ pub(crate) fn all(tasks: &[(&str, &str)]) -> bool {
         count.stage("Rust tests", |count| {
             runner::run(Profile::Dev, everything, clients.as_deref(), count)
         });
-        others.into_iter().for_each(|other| count.merge(join(other)));
+        for other in others {
+            count.merge(join(other));
+        }
     });
     count.conclude()
 }

@@ -204,7 +204,9 @@ mod tests {
     #[test]
     fn a_resumed_stream_skips_its_last_message_also_after_others_have_displaced_it() {
         let mut bookmark = Bookmark::new(1000);
-        (0..30).for_each(|topic| assert!(bookmark.advance(&message(topic, 0), 1000)));
+        for topic in 0..30 {
+            assert!(bookmark.advance(&message(topic, 0), 1000));
+        }
         let mut resumed = Bookmark::parse(&bookmark.to_string()).unwrap();
         assert!(resumed.advance(&message(99, 0), 2000));
         assert!((6..30).all(|topic| !resumed.advance(&message(topic, 0), 2000)));

@@ -168,7 +168,9 @@ fn lost_services((services, failed): (&[ServiceInfo], &[FailedMachineInfo])) -> 
             lost.entry(service.name).or_default().insert(name.clone());
         }
     }
-    services.iter().for_each(|it| _ = lost.remove(&it.name));
+    for it in services.iter() {
+        lost.remove(&it.name);
+    }
     let reason = |(name, machines): (String, BTreeSet<String>)| {
         let machines = are_down(&Vec::from_iter(machines));
         let text = format!("service {name} has no healthy instance: {machines}");

@@ -61,7 +61,9 @@ fn collect() {
 fn unmap_program() {
     // Without this file the pages stay mapped.
     let maps = std::fs::read_to_string("/proc/self/maps").unwrap_or_default();
-    own_pages(&maps, (unmap_program as *const ()).addr()).into_iter().for_each(unmap);
+    for pages in own_pages(&maps, (unmap_program as *const ()).addr()) {
+        unmap(pages);
+    }
 }
 
 /// Finds the address ranges of this executable's code and read-only data in `maps`, the text of

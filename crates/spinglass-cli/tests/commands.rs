@@ -152,7 +152,7 @@ fn an_interrupted_demo_leaves_no_process_behind() {
     kill_process(Pid::from_child(&demo), Signal::INT).unwrap();
     assert_eq!(demo.wait().unwrap().code(), Some(130));
     // Members inherit the demo's standard error, so the pipe ends only when all have ended.
-    lines.for_each(drop);
+    for _ in lines {}
     // A process closes its files a moment before it is seen to have ended.
     wait_for("all members have ended", || members.iter().all(|pid| has_ended(pid)));
 }

@@ -254,7 +254,9 @@ fn sighup_during_start_up_reloads_the_settings_afterwards() {
         String::from_utf8_lossy(&observe(query.output().unwrap()).stdout).contains("new")
     });
     agent.terminate();
-    [path, log].iter().for_each(|path| std::fs::remove_file(path).unwrap());
+    for path in [path, log].iter() {
+        std::fs::remove_file(path).unwrap();
+    }
 }
 
 #[test]
@@ -315,7 +317,9 @@ fn the_http_api_serves_the_agents_state() {
     wait_for("both have met", || {
         second.get("/readyz", "127.0.0.1").0 == 200 && first.text(&["members"]).contains("usa")
     });
-    [&first, &second].iter().for_each(|agent| agent.wait_for("/", "nmembers", "2"));
+    for agent in [&first, &second].iter() {
+        agent.wait_for("/", "nmembers", "2");
+    }
     assert_eq!(second.json("/readyz")["status"], "ready");
     assert_eq!(first.json("/healthz")["status"], "ok");
     let root = second.json("/v1/zones/");

@@ -29,7 +29,9 @@ fn agents_on_two_machines_find_each_other_without_seeds() {
         Agent::start(join.arg("--group-key").arg(&key).arg("--socket").arg(&socket))
             .removing(socket)
     });
-    agents.iter().for_each(|agent| agent.wait_for("/", "nmembers", "2"));
+    for agent in agents.iter() {
+        agent.wait_for("/", "nmembers", "2");
+    }
     drop(agents);
     std::fs::remove_file(&key).expect("the file is removed");
 }

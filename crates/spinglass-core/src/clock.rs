@@ -205,7 +205,9 @@ impl Clock {
                 self.others.insert(at, other);
             }
             Ok(at) => {
-                self.others.get_mut(at).into_iter().for_each(|it| it.last_received = last_received);
+                if let Some(it) = self.others.get_mut(at) {
+                    it.last_received = last_received;
+                }
             }
             Err(_) => (),
         }

@@ -64,7 +64,9 @@ impl Timers {
 
     /// Sets the timer if `at` is `Some`, and otherwise leaves it unchanged.
     pub(crate) fn set_if(&mut self, timer: Timer, at: Option<Instant>) {
-        at.into_iter().for_each(|at| self.set(timer, at));
+        if let Some(at) = at {
+            self.set(timer, at);
+        }
     }
 
     /// Sets a timer unless it is due earlier already.

@@ -111,8 +111,9 @@ impl Tracer {
     /// [`LOST_MAX`].
     pub(crate) fn note_lost(&mut self, at: Instant, stream: StreamId, from: u64, packets: u64) {
         if self.0.is_some() {
-            (from..from.saturating_add(packets.min(LOST_MAX)))
-                .for_each(|sequence| self.note(at, stream, sequence, || Seen::Lost));
+            for sequence in from..from.saturating_add(packets.min(LOST_MAX)) {
+                self.note(at, stream, sequence, || Seen::Lost);
+            }
         }
     }
 

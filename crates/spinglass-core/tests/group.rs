@@ -261,7 +261,9 @@ impl Group {
         while self.now < end {
             self.step();
         }
-        self.nodes.iter().for_each(|(driver, _)| driver.node().check_invariants());
+        for (driver, _) in self.nodes.iter() {
+            driver.node().check_invariants();
+        }
     }
 
     fn topic(&mut self) -> TopicId {

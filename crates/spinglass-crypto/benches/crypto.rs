@@ -57,7 +57,9 @@ fn sign(bencher: Bencher<'_, '_>) {
 fn verify_a_busy_sender(bencher: Bencher<'_, '_>) {
     let mut crypto = crypto();
     let (key, signature) = (crypto.public_key(), crypto.sign(&[5; 35]));
-    (0..2000).for_each(|_| assert!(crypto.verify(&key, &[5; 35], &signature)));
+    for _ in 0..2000 {
+        assert!(crypto.verify(&key, &[5; 35], &signature));
+    }
     bencher.bench_local(|| crypto.verify(&key, &[5; 35], &signature));
 }
 

@@ -48,7 +48,9 @@ impl Exchange {
         );
         let opened = Zeroizing::new(opened.ok()?);
         let mut key = Zeroizing::new([0; 32]);
-        key.iter_mut().zip(opened.iter()).for_each(|(to, from)| *to = *from);
+        for (to, from) in key.iter_mut().zip(opened.iter()) {
+            *to = *from;
+        }
         Some(key)
     }
 }
@@ -67,7 +69,9 @@ pub(crate) fn seal(key: &[u8; 32], to: &Offer, context: &[u8]) -> Option<SealedK
     .ok()?;
     let mut whole = [0; SEALED_KEY_BYTES];
     let parts = encapsulated.to_bytes().into_iter().chain(sealed);
-    whole.iter_mut().zip(parts).for_each(|(to, from)| *to = from);
+    for (to, from) in whole.iter_mut().zip(parts) {
+        *to = from;
+    }
     Some(SealedKey(whole))
 }
 

@@ -68,7 +68,9 @@ fn key(domain: Domain) -> &'static [u8; 32] {
 
 fn truncate(hash: &[u8]) -> Hash {
     let mut short = [0; 16];
-    short.iter_mut().zip(hash).for_each(|(to, from)| *to = *from);
+    for (to, from) in short.iter_mut().zip(hash) {
+        *to = *from;
+    }
     Hash(short)
 }
 
@@ -94,7 +96,9 @@ fn hash_one(key: &[u8; 32], message: &[u8]) -> Hash {
         return truncate(blake3::keyed_hash(key, &padding).as_bytes());
     }
     let (padding, _) = padding.split_at_mut(BLOCK_BYTES - message.len() % BLOCK_BYTES);
-    padding.iter_mut().take(1).for_each(|byte| *byte = END);
+    for byte in padding.iter_mut().take(1) {
+        *byte = END;
+    }
     let mut hasher = blake3::Hasher::new_keyed(key);
     hasher.update(message).update(padding);
     truncate(hasher.finalize().as_bytes())

@@ -204,7 +204,9 @@ impl SigningKey {
     #[must_use]
     pub fn public_key(&self) -> PublicKey {
         let mut key = [0; 32];
-        key.iter_mut().zip(self.pair.public_key().as_ref()).for_each(|(to, from)| *to = *from);
+        for (to, from) in key.iter_mut().zip(self.pair.public_key().as_ref()) {
+            *to = *from;
+        }
         PublicKey(key)
     }
 
@@ -219,7 +221,9 @@ impl SigningKey {
     pub fn sign(&self, message: &[u8]) -> Signature {
         let signed = self.pair.sign(message);
         let mut signature = [0; 64];
-        signature.iter_mut().zip(signed.as_ref()).for_each(|(to, from)| *to = *from);
+        for (to, from) in signature.iter_mut().zip(signed.as_ref()) {
+            *to = *from;
+        }
         Signature(signature)
     }
 }
@@ -445,7 +449,9 @@ mod tests {
         assert_eq!(GroupKeys::load(&group).unwrap().get(Epoch(0)), keys.get(Epoch(0)));
         fs::set_permissions(&group, fs::Permissions::from_mode(0o644)).unwrap();
         assert!(matches!(GroupKeys::load(&group), Err(KeyError::Exposed { mode: 0o644, .. })));
-        [path, group].iter().for_each(|path| fs::remove_file(path).unwrap());
+        for path in [path, group].iter() {
+            fs::remove_file(path).unwrap();
+        }
     }
 
     #[test]

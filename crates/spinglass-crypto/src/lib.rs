@@ -123,7 +123,9 @@ impl fmt::Debug for RealCrypto {
 
 fn nonce(counter: u64) -> Nonce {
     let mut nonce = [0; 12];
-    nonce.iter_mut().skip(4).zip(counter.to_be_bytes()).for_each(|(to, from)| *to = from);
+    for (to, from) in nonce.iter_mut().skip(4).zip(counter.to_be_bytes()) {
+        *to = from;
+    }
     Nonce::assume_unique_for_key(nonce)
 }
 
@@ -215,7 +217,9 @@ impl Crypto for RealCrypto {
         });
         match sealed {
             Some(sealed) => {
-                tag.iter_mut().zip(sealed.as_ref()).for_each(|(to, from)| *to = *from);
+                for (to, from) in tag.iter_mut().zip(sealed.as_ref()) {
+                    *to = *from;
+                }
             }
             // Without a key, nothing may leave unencrypted.
             None => frames.fill(0),

@@ -107,7 +107,11 @@ impl Signers {
         let Some(signer) = self.signers.get_mut(key) else { return };
         match &mut signer.table {
             Some(table) if table.multiples.is_whole() => (),
-            Some(table) => (0..EXPECTED_STEPS).for_each(|_| table.grow()),
+            Some(table) => {
+                for _ in 0..EXPECTED_STEPS {
+                    table.grow();
+                }
+            }
             None if signer.checks >= EXPECTED_CHECKS && self.busy.len() < TABLES_MAX => {
                 self.add_table(key);
             }
@@ -119,7 +123,9 @@ impl Signers {
         self.checks += 1;
         if self.checks >= SPAN_CHECKS {
             self.checks = 0;
-            self.signers.values_mut().for_each(|signer| signer.checks = 0);
+            for signer in self.signers.values_mut() {
+                signer.checks = 0;
+            }
         }
         if self.signers.len() >= SIGNERS_MAX {
             self.signers.clear();
@@ -165,7 +171,9 @@ impl Table {
         let scalar: Option<Scalar> = Scalar::from_canonical_bytes(scalar).into();
         let Some(scalar) = scalar else { return false };
         let mut hash = Context::new(&SHA512);
-        [signed_point, &self.key.0, message].into_iter().for_each(|part| hash.update(part));
+        for part in [signed_point, &self.key.0, message] {
+            hash.update(part);
+        }
         let Ok(hash) = hash.finish().as_ref().try_into() else { return false };
         let challenge = Scalar::from_bytes_mod_order_wide(&hash);
         let of_base = BASE.read().unwrap_or_else(PoisonError::into_inner).times(&scalar);
@@ -218,7 +226,9 @@ mod tests {
             let (public, signature) = (key.public_key(), key.sign(&message));
             let mut table = Table::new(&public).unwrap();
             prop_assert!(!table.verify(&message, &signature), "it is not whole");
-            (0..STEPS).for_each(|_| table.grow());
+            for _ in 0..STEPS {
+                table.grow();
+            }
             prop_assert!(table.verify(&message, &signature));
             let mut bent = signature;
             bent.0[bit / 8] ^= 1 << (bit % 8);
@@ -308,7 +318,9 @@ mod tests {
                 busy.verify(&key, b"", &Signature([0; 64]));
                 busy.add_table(&key);
                 if let Some(table) = busy.signers.get_mut(&key).and_then(|it| it.table.as_mut()) {
-                    (0..STEPS).for_each(|_| table.grow());
+                    for _ in 0..STEPS {
+                        table.grow();
+                    }
                     tables += 1;
                 }
                 for message in [b"one", b"two"] {
@@ -347,8 +359,12 @@ mod tests {
         let is_whole = |signers: &Signers| {
             signers.signers[&public].table.as_ref().map(|table| table.multiples.is_whole())
         };
-        (0..=BUSY_CHECKS).for_each(|_| assert!(signers.verify(&public, b"x", &signature)));
-        (0..STEPS).for_each(|_| assert!(!signers.verify(&public, b"y", &signature)));
+        for _ in 0..=BUSY_CHECKS {
+            assert!(signers.verify(&public, b"x", &signature));
+        }
+        for _ in 0..STEPS {
+            assert!(!signers.verify(&public, b"y", &signature));
+        }
         assert_eq!(is_whole(&signers), Some(false));
         for _ in 0..STEPS {
             assert!(signers.verify(&public, b"x", &signature));
@@ -370,7 +386,9 @@ mod tests {
         }
         assert_eq!(signers.busy, [], "a twentieth is not busy");
         for (key, signature) in &signatures {
-            (0..2 * SPAN_CHECKS).for_each(|_| assert!(signers.verify(key, b"x", signature)));
+            for _ in 0..2 * SPAN_CHECKS {
+                assert!(signers.verify(key, b"x", signature));
+            }
             assert!(!signers.verify(key, b"y", signature));
         }
         assert_eq!(signers.busy.len(), TABLES_MAX);

@@ -198,7 +198,9 @@ fn messages() -> [Draft; 2] {
 /// Encodes the two sample messages as a signed burst of two packets.
 fn packets() -> Vec<Vec<u8>> {
     let mut framer = Framer::default();
-    messages().into_iter().for_each(|message| framer.push(message, Instant::START));
+    for message in messages() {
+        framer.push(message, Instant::START);
+    }
     let mut packets = Vec::new();
     while framer.bytes() > 0 {
         let mut content = Vec::new();
@@ -343,7 +345,7 @@ fn blessed(text: &str, vectors: &Vectors) -> String {
             out += std::str::from_utf8(chunk).unwrap();
             out.push('\n');
         }
-        lines.by_ref().take_while(|line| *line != FENCE).for_each(drop);
+        for _ in lines.by_ref().take_while(|line| *line != FENCE) {}
         out += FENCE;
         out.push('\n');
     }

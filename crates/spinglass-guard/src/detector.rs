@@ -278,10 +278,14 @@ impl Detector {
             case.due_ms = 0;
             // Pardons stay, since the failures that they cancel are published again.
             let others = case.claims.iter_mut().filter(|it| it.order != Some(OrderKind::Pardon));
-            others.for_each(|claim| claim.is_stale = true);
+            for claim in others {
+                claim.is_stale = true;
+            }
         }
         if own.machine == self.own.machine {
-            self.ledger.keys().into_iter().for_each(|key| self.ledger.enqueue(key));
+            for key in self.ledger.keys() {
+                self.ledger.enqueue(key);
+            }
         } else {
             // Under a second name, the same failures would count as those of a second machine.
             self.ledger = Ledger::default();

@@ -46,7 +46,9 @@ impl Orders {
     /// Marks every manual ban and pardon as unpublished until the reconnected agent reports it
     /// again.
     pub(crate) fn on_reconnect(&mut self) {
-        self.0.values_mut().for_each(|order| order.publisher = None);
+        for order in self.0.values_mut() {
+            order.publisher = None;
+        }
     }
 
     pub(crate) fn expire(&mut self, now: u64) {

@@ -260,7 +260,11 @@ fn add_after_host<'a>(readings: &mut Vec<Reading<'a>>, timestamp: Option<&'a str
     add(readings, timestamp, None, message);
     match &mut readings[first..] {
         [_, tagged] => tagged.is_guess = is_word && host.starts_with(char::is_uppercase),
-        untagged => untagged.iter_mut().for_each(|reading| reading.is_guess = is_word),
+        untagged => {
+            for reading in untagged.iter_mut() {
+                reading.is_guess = is_word;
+            }
+        }
     }
 }
 

@@ -215,7 +215,9 @@ fn a_repeat_offender_is_reported_and_banned_despite_a_flood_of_addresses() {
         guard.on_failures(key(100 + number), 1, NOW);
         assert_eq!(guard.counters.dropped > 0, number >= ENTRIES_MAX as u32);
     }
-    (0..10).for_each(|_| guard.on_failures(CLIENT, 1, NOW));
+    for _ in 0..10 {
+        guard.on_failures(CLIENT, 1, NOW);
+    }
     let shared = Vec::from_iter(std::iter::from_fn(|| Some(guard.next_write(NOW)?.0)));
     assert_eq!(shared[SHARED_MAX / 2..], [CLIENT]);
     assert_eq!(bans(&mut guard, NOW), 1);
@@ -283,7 +285,9 @@ fn run_fleet(seed: u64) -> usize {
                 *guard = detector(own.clone());
                 // A machine that is cut off cannot fetch its earlier items.
                 let held = items.values().filter(|item| item.publisher_id == own.id && at >= cut);
-                held.for_each(|item| guard.on_item(item, true, now));
+                for item in held {
+                    guard.on_item(item, true, now);
+                }
             }
             14 => {
                 let write = order(OrderKind::Pardon, key(0).address, None, 99 * BAN);
@@ -310,7 +314,9 @@ fn run_fleet(seed: u64) -> usize {
     time += SKEW_MS;
     truth.get_mut(&key(0)).unwrap().retain(|it| it.0 > pardoned);
     for (at, guard) in guards.iter_mut().enumerate() {
-        items.values().for_each(|item| guard.on_item(item, item.expires_ms > time, time));
+        for item in items.values() {
+            guard.on_item(item, item.expires_ms > time, time);
+        }
         guard.on_complete(time);
         guard.update(time);
         for (key, failures) in &truth {

@@ -282,7 +282,9 @@ mod tests {
             let (mut lines, text) = (Lines::default(), format!("{first}\nrest\nnext\n"));
             let found = text.as_bytes().chunks(5_000).flat_map(|chunk| lines.push(chunk));
             let mut expected = vec![expected.map(|()| first)];
-            expected.extend(is_rest_read.then(|| Ok("rest".into())));
+            if is_rest_read {
+                expected.push(Ok("rest".into()));
+            }
             expected.push(Ok("next".into()));
             assert_eq!(found.collect::<Vec<_>>(), expected);
         }

@@ -318,7 +318,9 @@ impl Report {
         }
         if !self.notes.is_empty() {
             text.push('\n');
-            self.notes.iter().for_each(|note| text.push_str(&format!("- {note}\n")));
+            for note in self.notes.iter() {
+                text.push_str(&format!("- {note}\n"));
+            }
         }
         text.push_str("\n| what | measured | was to be | |\n|---|---|---|---|\n");
         for bar in &self.bars {

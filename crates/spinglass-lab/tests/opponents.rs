@@ -101,7 +101,9 @@ fn a_short_suspicion_timeout_causes_view_changes_and_lowers_throughput() {
     let views = |suspect_after, ping_every| {
         let settings = Settings { suspect_after, ping_every, ..Settings::ensemble() };
         let mut stage = virtually_synchronous(16, settings, 2);
-        (1..16).for_each(|member| stage.set_sleep(member, 50_000));
+        for member in 1..16 {
+            stage.set_sleep(member, 50_000);
+        }
         let mut received = Received::default();
         let taken = stream(&mut stage, 200 * 30, &mut received);
         (stage.member(0).views(), taken)

@@ -260,7 +260,9 @@ mod tests {
             records.push(Record::Retained(Envelope::new(message, 0)));
         }
         let (mut log, _) = Log::open::<Record>(&path).unwrap();
-        records.chunks(10).for_each(|records| log.write(records).unwrap());
+        for records in records.chunks(10) {
+            log.write(records).unwrap();
+        }
         assert!(Log::open::<Record>(&path).unwrap().1 == records);
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
     }
@@ -271,7 +273,9 @@ mod tests {
         fs::create_dir_all(&folder).unwrap();
         let (path, records) = (folder.join("state.mqtt"), records());
         let (mut log, _) = Log::open::<Record>(&path).unwrap();
-        records.chunks(1).for_each(|records| log.write(records).unwrap());
+        for records in records.chunks(1) {
+            log.write(records).unwrap();
+        }
         let mut bytes = fs::read(&path).unwrap();
         bytes[Record::MAGIC.len() + 18] ^= 1;
         fs::write(&path, &bytes).unwrap();

@@ -267,7 +267,9 @@ impl Journal {
         let before = slice.before.index;
         self.write(&Note::Entries(slice), None, out);
         self.held = self.held.min(before);
-        self.pending.iter_mut().for_each(|(_, index)| *index = before.min(*index));
+        for (_, index) in self.pending.iter_mut() {
+            *index = before.min(*index);
+        }
     }
 
     /// Records that all packets of the entries up to `index` have arrived. They count as durable

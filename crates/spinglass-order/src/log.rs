@@ -174,7 +174,9 @@ mod tests {
 
     fn log(terms: &[u64], committed: u64) -> Log {
         let mut log = Log::default();
-        terms.iter().for_each(|term| log.push(entry(*term)));
+        for term in terms.iter() {
+            log.push(entry(*term));
+        }
         log.commit(Index(committed));
         log
     }

@@ -219,7 +219,9 @@ impl Member {
                 }
                 let delay =
                     self.random_part(self.protocol.timeouts().join_every * 2 / JOINS_OF_ALL);
-                self.due(Timer::Join).iter_mut().for_each(|due| *due += delay);
+                for due in self.due(Timer::Join).iter_mut() {
+                    *due += delay;
+                }
             }
             _ => (),
         }

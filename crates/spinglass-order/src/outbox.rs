@@ -116,6 +116,8 @@ impl Outbox {
     }
 
     pub(crate) fn stop_all(&mut self, timers: impl IntoIterator<Item = Timer>) {
-        timers.into_iter().for_each(|timer| self.stop(timer));
+        for timer in timers {
+            self.stop(timer);
+        }
     }
 }

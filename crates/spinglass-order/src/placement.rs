@@ -284,7 +284,9 @@ mod tests {
     }
 
     fn with(change: fn(&mut Profile), mut member: Eligible) -> Eligible {
-        member.profile.iter_mut().for_each(change);
+        for profile in member.profile.iter_mut() {
+            change(profile);
+        }
         member
     }
 

@@ -53,7 +53,9 @@ impl Stream {
         let mut gaps: Vec<Packets> = self.gaps.iter().flat_map(rest).collect();
         if let (true, Some(end)) = (gaps.len() > GAPS_MAX, gaps.last().map(|gap| gap.until)) {
             gaps.truncate(GAPS_MAX);
-            gaps.iter_mut().last().into_iter().for_each(|gap| gap.until = end);
+            if let Some(gap) = gaps.iter_mut().last() {
+                gap.until = end;
+            }
         }
         self.gaps = gaps;
     }

@@ -42,7 +42,11 @@ fn failures(seeds: Range<u64>) -> Vec<u64> {
         }
     };
     let threads = available_parallelism().map_or(1, usize::from);
-    scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
+    scope(|scope| {
+        for _ in 0..threads {
+            drop(scope.spawn(work));
+        }
+    });
     let mut failed = failed.into_inner().expect("the lock is not poisoned");
     failed.sort_unstable();
     failed
@@ -88,7 +92,9 @@ fn run(seed: u64) {
     }
     mend(&mut world);
     if seed % 5 == 4 {
-        (0..nodes).for_each(|node| world.bar(node, false));
+        for node in 0..nodes {
+            world.bar(node, false);
+        }
     }
     if trace > 0 {
         world.print("mended");
@@ -105,8 +111,12 @@ fn run(seed: u64) {
     assert!(world.reads.confirmed > 100, "seed {seed}: few reads were confirmed");
     if keep == Keep::Promises {
         // Founders that have lost the log must not begin a second group.
-        (0..nodes).for_each(|node| world.crash(node));
-        (0..nodes).for_each(|node| world.restart(node));
+        for node in 0..nodes {
+            world.crash(node);
+        }
+        for node in 0..nodes {
+            world.restart(node);
+        }
         world.run(5_000 * MS);
     }
 }
@@ -155,12 +165,14 @@ fn cut_power(world: &mut World) {
     }
     let nodes = 0..world.nodes.len();
     let cut: Vec<usize> = nodes.clone().filter(|node| world.may_crash(*node)).collect();
-    cut.into_iter().for_each(|node| world.crash(node));
-    nodes.for_each(|node| {
+    for node in cut {
+        world.crash(node);
+    }
+    for node in nodes {
         if !world.nodes[node].is_up {
             world.restart(node);
         }
-    });
+    }
 }
 
 fn mend(world: &mut World) {

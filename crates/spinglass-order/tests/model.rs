@@ -82,9 +82,15 @@ impl State {
             self.history.push(delivery);
         }
         self.protocol.check_invariants();
-        out.messages.into_iter().for_each(|(to, message)| wants(Want::Send(to, message)));
-        out.timers.into_iter().for_each(|(timer, set)| wants(Want::Set(timer, set)));
-        out.notices.into_iter().for_each(|notice| wants(Want::Notify(notice)));
+        for (to, message) in out.messages {
+            wants(Want::Send(to, message));
+        }
+        for (timer, set) in out.timers {
+            wants(Want::Set(timer, set));
+        }
+        for notice in out.notices {
+            wants(Want::Notify(notice));
+        }
     }
 }
 
@@ -183,9 +189,13 @@ impl Founding {
         };
         let mut group = Self { states: (0..members).map(state).collect(), mail: VecDeque::new() };
         let join = Join { founders: founders as u8, ..Join::default() };
-        (0..founders).for_each(|place| group.give(place, Input::Join(join)));
+        for place in 0..founders {
+            group.give(place, Input::Join(join));
+        }
         for timer in [Timer::Join, Timer::Join, Timer::Join] {
-            (0..founders).for_each(|place| group.give(place, Input::Timer(timer)));
+            for place in 0..founders {
+                group.give(place, Input::Timer(timer));
+            }
         }
         group.give(0, Input::Timer(Timer::Claim));
         for place in founders..members {
@@ -229,7 +239,9 @@ impl Founding {
             let state = StateName { root: [0; 16], bytes: 0 };
             let made: Vec<Input> =
                 wanted.map(|at| Input::StateMade { at, state: Some(state) }).collect();
-            made.into_iter().for_each(|input| self.mail.push_back((place, input)));
+            for input in made {
+                self.mail.push_back((place, input));
+            }
         }
     }
 

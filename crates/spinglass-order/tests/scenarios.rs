@@ -350,7 +350,9 @@ fn keepers(world: &World) -> Vec<usize> {
 fn voters_that_become_ineligible_are_replaced_without_expelling_any_member() {
     let mut world = group(8, 3);
     for allowed in [5..8, 0..1, 2..7] {
-        (0..8).for_each(|node| world.bar(node, !allowed.contains(&node)));
+        for node in 0..8 {
+            world.bar(node, !allowed.contains(&node));
+        }
         world.run(15_000 * MS);
         assert_eq!(keepers(&world), allowed.collect::<Vec<_>>());
     }
@@ -388,7 +390,9 @@ fn a_member_barred_from_voting_cannot_bootstrap_a_group_with_others() {
     let (first, now) = (world.nodes[0].id, world.now);
     // Only the second one heeds the rules.
     world.nodes[1].member.handle(now, Input::Barred(first.member, true)).unwrap();
-    (0..2).for_each(|node| world.input(node, Input::Join(Join { founders: 2, ..Join::default() })));
+    for node in 0..2 {
+        world.input(node, Input::Join(Join { founders: 2, ..Join::default() }));
+    }
     world.run(5_000 * MS);
     assert!(world.nodes.iter().all(|node| node.app.view == 0));
 }
@@ -401,8 +405,12 @@ fn a_group_with_persistent_logs_survives_a_simultaneous_crash_of_all_members() {
     for _ in 0..4 {
         world.run(6_000 * MS);
         let before = world.nodes.iter().map(|node| node.app.at).max().unwrap();
-        (0..5).for_each(|node| world.crash(node));
-        (0..5).for_each(|node| world.restart(node));
+        for node in 0..5 {
+            world.crash(node);
+        }
+        for node in 0..5 {
+            world.restart(node);
+        }
         world.run(8_000 * MS);
         assert!(world.nodes.iter().all(|node| node.app.at > before && node.outs == 0));
     }
@@ -438,8 +446,12 @@ fn initial_members_that_all_lost_their_state_do_not_bootstrap_a_second_group() {
     let mut world = World::new(3, 3, 3, settings);
     world.run(5_000 * MS);
     assert!(world.nodes.iter().all(|node| node.app.view > 0));
-    (0..3).for_each(|node| world.crash(node));
-    (0..3).for_each(|node| world.restart(node));
+    for node in 0..3 {
+        world.crash(node);
+    }
+    for node in 0..3 {
+        world.restart(node);
+    }
     world.run(15_000 * MS);
     assert!(world.nodes.iter().all(|node| node.app.view == 0));
     assert!(world.nodes[0].notices.contains(&Notice::Unanswered));
@@ -527,7 +539,9 @@ fn many_waiting_members_slow_down_their_join_requests() {
     };
     let mut all: Vec<_> =
         (0..100).map(|it| Member::new(id(it), Settings::lan(), it as u64)).collect();
-    all.iter_mut().for_each(|it| it.handle(Duration::ZERO, Input::Join(Join::default())).unwrap());
+    for it in all.iter_mut() {
+        it.handle(Duration::ZERO, Input::Join(Join::default())).unwrap();
+    }
     let mut asked = [0; 100];
     for (now, at) in (0..1000).flat_map(|step| (0..100).map(move |at| (step * 10 * MS, at))) {
         all[at].handle_timeout(now);

@@ -66,16 +66,24 @@ impl Group {
     }
 
     fn round_trip(&mut self, from: usize, others: &[usize]) {
-        others.iter().for_each(|other| self.deliver(from, *other));
-        others.iter().for_each(|other| self.deliver(*other, from));
+        for other in others.iter() {
+            self.deliver(from, *other);
+        }
+        for other in others.iter() {
+            self.deliver(*other, from);
+        }
     }
 
     /// Makes `candidate` the leader through a pre-vote and a vote among `voters`, without
     /// announcing the result.
     fn elect(&mut self, candidate: usize, voters: [usize; 2]) {
-        voters.into_iter().chain([candidate]).for_each(|node| self.fire(node, Timer::Trust));
+        for node in voters.into_iter().chain([candidate]) {
+            self.fire(node, Timer::Trust);
+        }
         self.fire(candidate, Timer::Claim);
-        (0..2).for_each(|_| self.round_trip(candidate, &voters));
+        for _ in 0..2 {
+            self.round_trip(candidate, &voters);
+        }
         assert!(self.members[candidate].is_sequencer());
     }
 
@@ -93,10 +101,10 @@ impl Group {
         it.elect(B, [C, D]);
         // `A` steps down, and `C` fetches the promotion.
         it.fire(A, Timer::Beat);
-        (0..4).for_each(|_| {
+        for _ in 0..4 {
             it.round_trip(A, &[C]);
             it.input(C, Input::Timer(Timer::Want));
-        });
+        }
         it.elect(A, [C, D]);
         it.elect(C, [D, VOTER]);
         assert!(it.is_keeper(VOTER));

@@ -81,7 +81,9 @@ pub(crate) fn open(
         let mut borrowed = default_bind(&seeds).filter(|_| bind.is_none());
         if role == VotingRole::Client {
             // A client needs other members. As their seed it would start a fleet without them.
-            borrowed.iter_mut().for_each(|address| address.set_port(0));
+            for address in borrowed.iter_mut() {
+                address.set_port(0);
+            }
         }
         let node = match set(builder(), &borrowed, Builder::borrow).start().await {
             Err(StartError::AddressInUse(taken)) if bind.is_none() => {

@@ -60,7 +60,11 @@ impl Worker {
     }
 
     fn drain(&self) -> Result<()> {
-        self.control.with(|worker| worker.upgrade().iter().for_each(|it| locked(it).close()))
+        self.control.with(|worker| {
+            for it in worker.upgrade().iter() {
+                locked(it).close();
+            }
+        })
     }
 
     fn close(&self) {

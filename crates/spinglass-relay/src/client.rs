@@ -258,7 +258,9 @@ impl Tunnel {
         (state.address, state.changed) = (address, true);
         let looker = state.looker.take();
         drop(state);
-        looker.into_iter().for_each(Waker::wake);
+        if let Some(waker) = looker {
+            waker.wake();
+        }
     }
 
     /// Exchanges datagrams with the relay until the connection is lost, and returns the reason for

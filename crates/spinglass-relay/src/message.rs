@@ -233,7 +233,9 @@ pub fn outgoing(to: &[SocketAddr], segment_bytes: usize, bytes: &[u8]) -> Bytes 
     let capacity = 4 + count * ADDRESS_BYTES_MAX + bytes.len();
     let mut message = Vec::with_capacity(capacity);
     message.put(&[OUTGOING, u8::try_from(count).unwrap_or(0)]);
-    to.iter().take(count).for_each(|to| message.put_address(*to));
+    for to in to.iter().take(count) {
+        message.put_address(*to);
+    }
     message.put_u16(u16::try_from(segment_bytes).unwrap_or(u16::MAX));
     message.put(bytes);
     message.into()

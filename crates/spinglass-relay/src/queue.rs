@@ -43,7 +43,9 @@ impl Queue {
         state.messages.push_back(message);
         let consumer = state.consumer.take();
         drop(state);
-        consumer.into_iter().for_each(Waker::wake);
+        if let Some(waker) = consumer {
+            waker.wake();
+        }
         true
     }
 
@@ -54,7 +56,9 @@ impl Queue {
         state.bytes -= message.len();
         let giver = state.giver.take();
         drop(state);
-        giver.into_iter().for_each(Waker::wake);
+        if let Some(waker) = giver {
+            waker.wake();
+        }
         Some(message)
     }
 
@@ -64,7 +68,9 @@ impl Queue {
         (state.messages, state.bytes) = (VecDeque::new(), 0);
         let giver = state.giver.take();
         drop(state);
-        giver.into_iter().for_each(Waker::wake);
+        if let Some(waker) = giver {
+            waker.wake();
+        }
     }
 
     /// Ready when there is a message.

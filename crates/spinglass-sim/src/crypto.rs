@@ -185,11 +185,9 @@ pub fn mix(seed: u64, bytes: &[u8]) -> u64 {
 /// Derives the public key of a simulated key exchange offer from its private key.
 fn public_half(private: u64) -> [u8; 32] {
     let mut public = [0; 32];
-    public
-        .as_chunks_mut::<8>()
-        .0
-        .iter_mut()
-        .for_each(|word| *word = mix(private, b"offer").to_le_bytes());
+    for word in public.as_chunks_mut::<8>().0.iter_mut() {
+        *word = mix(private, b"offer").to_le_bytes();
+    }
     public
 }
 
@@ -246,7 +244,9 @@ impl Crypto for SimCrypto {
         if self.tamper_ppm > 0 && self.rng.chance_ppm(self.tamper_ppm) && frames.len() > TAMPER_FROM
         {
             let at = TAMPER_FROM + self.rng.index(frames.len() - TAMPER_FROM);
-            frames.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= 0x10);
+            for byte in frames.iter_mut().skip(at).take(1) {
+                *byte ^= 0x10;
+            }
         }
         let tag = Self::tag(key, counter, header, frames);
         let is_again = match self.sealed.iter_mut().find(|(sealed, _)| *sealed == key) {
@@ -283,7 +283,9 @@ impl Crypto for SimCrypto {
         let mut sealed = [0; SEALED_KEY_BYTES];
         let words = [key, mix(mix(key, &to.0), context)];
         let places = sealed.as_chunks_mut::<8>().0.iter_mut();
-        places.zip(words).for_each(|(to, word)| *to = word.to_le_bytes());
+        for (to, word) in places.zip(words) {
+            *to = word.to_le_bytes();
+        }
         Some(SealedKey(sealed))
     }
 

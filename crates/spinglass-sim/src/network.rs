@@ -267,12 +267,16 @@ pub fn damage(datagram: &[u8], other: Option<&[u8]>, rng: &mut Prng) -> Vec<u8> 
             for _ in 0..=rng.below(64) {
                 let at = rng.index(bytes.len());
                 let bit = rng.below(8);
-                bytes.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= 1 << bit);
+                for byte in bytes.iter_mut().skip(at).take(1) {
+                    *byte ^= 1 << bit;
+                }
             }
         }
     }
     if bytes == datagram {
-        bytes.iter_mut().take(1).for_each(|byte| *byte ^= 0x40);
+        for byte in bytes.iter_mut().take(1) {
+            *byte ^= 0x40;
+        }
     }
     bytes
 }

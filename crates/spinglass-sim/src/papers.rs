@@ -119,7 +119,9 @@ impl Authority {
     pub(crate) fn revoke(&self, hashes: &[Hash]) -> Vec<u8> {
         let mut list = Vec::new();
         list.put_u64(self.number);
-        hashes.iter().for_each(|hash| list.put(&hash.0));
+        for hash in hashes.iter() {
+            list.put(&hash.0);
+        }
         list.put_u64(mix(self.secret, &list));
         list
     }

@@ -37,7 +37,9 @@ impl World {
             self.speak_for_all(depth, &regions, &mut tables);
         }
         // An agent keeps its rows sorted by key: rows added in this order need not be moved.
-        tables.values_mut().for_each(|rows| rows.sort_by_key(|row| row.key()));
+        for rows in tables.values_mut() {
+            rows.sort_by_key(|row| row.key());
+        }
         for (agent, region) in regions.iter().enumerate() {
             for depth in 0..=region.depth() {
                 let rows = tables.get(&region.ancestor(depth)).map_or(&[][..], Vec::as_slice);

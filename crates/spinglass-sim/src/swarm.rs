@@ -154,7 +154,9 @@ pub fn swarm(seed: u64) -> SwarmReport {
             (0..knobs.members).filter(|member| World::is_tamperer(*member)).collect();
     }
     let topic = world.topic("swarm");
-    (0..knobs.members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..knobs.members {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(2), &mut checker);
     world.network = knobs.network.clone();
     for _ in 0..STEPS {

@@ -207,9 +207,9 @@ pub fn table_swarm(seed: u64) -> TableSwarmReport {
 impl Swarm {
     fn run(&mut self, rounds: u32) {
         self.world.run(ROUND * rounds, &mut self.checker);
-        (0..self.knobs.agents)
-            .filter_map(|agent| self.world.node(agent))
-            .for_each(spinglass_core::Node::check_invariants);
+        for node in (0..self.knobs.agents).filter_map(|agent| self.world.node(agent)) {
+            node.check_invariants();
+        }
     }
 
     /// Returns the gossip rounds allowed for a change to reach all agents. Per level of the zone

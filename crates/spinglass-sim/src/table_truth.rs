@@ -223,7 +223,9 @@ fn topics_of(rows: &[(&str, &Row)]) -> Option<Value> {
 fn encoded(row: &Row) -> Vec<u8> {
     let mut said = RowBuilder::default();
     let attributes = row.iter().filter(|(name, _)| name.as_str() != PROVED);
-    attributes.for_each(|(name, value)| said.set(name.clone(), value.clone()));
+    for (name, value) in attributes {
+        said.set(name.clone(), value.clone());
+    }
     let mut bytes = Vec::new();
     said.build().encode(&mut bytes);
     bytes

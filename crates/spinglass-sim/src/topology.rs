@@ -54,7 +54,9 @@ impl Topology {
             let parent = |at: usize| above[at * above.len() / wide];
             above = (0..wide).map(|at| tree.grow(parent(at))).collect();
         }
-        above.into_iter().for_each(|leaf| tree.settle(leaf));
+        for leaf in above {
+            tree.settle(leaf);
+        }
         tree
     }
 
@@ -131,7 +133,9 @@ impl Topology {
         let mut under_way = vec![(place, place, Duration::ZERO)];
         while let Some((node, before, delay)) = under_way.pop() {
             let others = self.nodes[node].members.iter().filter(|member| **member != from);
-            others.for_each(|member| reach(*member, delay));
+            for member in others {
+                reach(*member, delay);
+            }
             let up = (node != 0).then_some(self.nodes[node].parent);
             for next in self.nodes[node].children.iter().copied().chain(up) {
                 if next != before && !rng.chance_ppm(self.link.loss_ppm) {

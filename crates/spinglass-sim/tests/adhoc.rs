@@ -42,7 +42,9 @@ fn messages_cross_a_chain_of_lossy_radio_links_intact_and_in_order() {
         let config = Config { spread, frame_bytes, carries: seed % 2 == 0, ..Config::default() };
         let mut swarm = convoy(5, &config, 0.1, seed);
         let sent: Vec<String> = (0..20).map(|it| it.to_string().repeat(it * it * 3)).collect();
-        sent.iter().for_each(|text| send(&mut swarm, "t", text.as_bytes()));
+        for text in sent.iter() {
+            send(&mut swarm, "t", text.as_bytes());
+        }
         send(&mut swarm, "other", b"x");
         swarm.run(SECOND * 200);
         assert!(received(&swarm) == sent, "seed {seed}: {} events", received(&swarm).len());
@@ -104,7 +106,9 @@ fn a_busy_publisher_evicts_only_its_own_messages_from_full_buffers() {
     let mut swarm = convoy(3, &config, 0.0, 1);
     swarm.stations[2].is_off = true;
     swarm.publish(1, "t/calm", b"early").unwrap();
-    (0..1000).for_each(|number| send(&mut swarm, "t/busy", format!("{number:3000}").as_bytes()));
+    for number in 0..1000 {
+        send(&mut swarm, "t/busy", format!("{number:3000}").as_bytes());
+    }
     swarm.stations[2].is_off = false;
     swarm.run(SECOND * 30);
     assert!(swarm.stations.iter().all(|it| it.node.kept().1 <= config.keep_bytes));
@@ -134,7 +138,9 @@ fn short_messages_are_delivered_over_a_radio_link_of_200_bytes_per_second() {
     let mut swarm = convoy(4, &config, 0.1, 1);
     let most = config.message_bytes_max();
     assert_eq!(swarm.publish(0, "t", &vec![0; most + 1]), Err(NotPublished::TooLarge(most)));
-    (0..20).for_each(|_| send(&mut swarm, &format!("t/{}", "x".repeat(94)), &[7; 64]));
+    for _ in 0..20 {
+        send(&mut swarm, &format!("t/{}", "x".repeat(94)), &[7; 64]);
+    }
     swarm.run(SECOND * 400);
     assert_eq!(swarm.stations[3].messages(), 20);
 }
@@ -142,7 +148,9 @@ fn short_messages_are_delivered_over_a_radio_link_of_200_bytes_per_second() {
 #[test]
 fn all_messages_arrive_when_all_nodes_publish_concurrently() {
     let mut swarm = Swarm::new(Trial::new(40, 65.0, 5.0, 1).field(), &Config::default(), 0.02, 1);
-    (0..4).for_each(|node| swarm.subscribe(node, "t"));
+    for node in 0..4 {
+        swarm.subscribe(node, "t");
+    }
     for turn in 0..800 {
         swarm.publish(turn % 40, "t", &[7; 64]).unwrap();
         swarm.run(SECOND / 40);
@@ -154,7 +162,9 @@ fn all_messages_arrive_when_all_nodes_publish_concurrently() {
 #[test]
 fn an_ad_hoc_node_refuses_to_publish_on_more_than_1024_topics() {
     let mut swarm = convoy(2, &Config::default(), 0.0, 1);
-    (0..1024).for_each(|topic| send(&mut swarm, &format!("t/{topic}"), b"x"));
+    for topic in 0..1024 {
+        send(&mut swarm, &format!("t/{topic}"), b"x");
+    }
     swarm.run(SECOND * 150);
     assert_eq!(swarm.publish(0, "t/more", b"x"), Err(NotPublished::Streams));
     assert_eq!(swarm.stations[1].messages(), 1024);

@@ -68,7 +68,9 @@ fn an_agent_that_publishes_a_false_zone_summary_is_reported_within_a_few_rounds(
         assert!(many >= REGION / 2, "seed {seed}: {many} reported it");
         // Each agent reports at most once a minute.
         assert!(reports.0.len() <= 2 * REGION, "seed {seed}: reported {} times", reports.0.len());
-        (0..24).for_each(|member| world.node(member).unwrap().check_invariants());
+        for member in 0..24 {
+            world.node(member).unwrap().check_invariants();
+        }
     }
 }
 
@@ -84,17 +86,23 @@ fn the_audit_of_zone_summaries_reports_no_honest_member_despite_faults() {
             let member = (turn * 7 + 1) % 24;
             match turn % 6 {
                 0 => world.crash(member),
-                1 => (0..24).for_each(|member| world.restart(member)),
+                1 => {
+                    for member in 0..24 {
+                        world.restart(member);
+                    }
+                }
                 2 => {
                     let cut = if turn % 4 == 0 { 12 } else { 9 };
                     world.network.parts = (0..24).map(|member| u8::from(member < cut)).collect();
                 }
                 3 => world.network.parts.clear(),
                 4 => world.leave(member, &mut reports),
-                _ => (0..24).step_by(3).for_each(|member| {
-                    let load = i64::try_from(turn * member).unwrap();
-                    let _ = world.set_attribute(member, "nload", Value::Int(load));
-                }),
+                _ => {
+                    for member in (0..24).step_by(3) {
+                        let load = i64::try_from(turn * member).unwrap();
+                        let _ = world.set_attribute(member, "nload", Value::Int(load));
+                    }
+                }
             }
             world.run((5 + 7 * (turn as u32 % 3)) * ROUND, &mut reports);
         }

@@ -61,7 +61,9 @@ impl Group {
         let mut world = World::new(Setup::new(MEMBERS, config, seed), Network::default());
         world.set_socket_bytes(SOCKET_BYTES);
         let topic = world.topic("fast");
-        (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..MEMBERS {
+            world.subscribe(member, topic, Start::Live);
+        }
         let mut group = Self { world, topic, got: Got::default(), sent: 0, buffered: 0 };
         group.world.run(Duration::from_secs(2), &mut group.got);
         group.send(1);
@@ -159,7 +161,9 @@ fn stand_still(repair_bytes_per_round: usize) -> (u64, u64, u64) {
     config.multicast.repair_bytes_per_round = repair_bytes_per_round;
     let mut world = World::new(Setup::new(6, config, 1), Network::default());
     let (topic, mut got) = (world.topic("fast"), Got::default());
-    (0..6).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..6 {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(2), &mut got);
     let (mut sent, mut most) = (0, 0);
     for round in 0..40 {

@@ -81,7 +81,9 @@ fn members_with_certificates_discover_each_other_and_exchange_messages() {
         let loss_ppm = [0, 50_000, 200_000][usize::try_from(seed / 3).unwrap() % 3];
         let mut world = world(seed, loss_ppm, &[], None);
         let topic = world.topic("news");
-        (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
+        for agent in 0..AGENTS {
+            world.subscribe(agent, topic, Start::Live);
+        }
         world.run(Duration::from_secs(40), &mut Blind);
         let received = talk(&mut world, topic);
         assert_eq!(received.0.len(), AGENTS * (AGENTS - 1), "seed {seed}: all receive from all");
@@ -164,7 +166,9 @@ fn a_member_is_accepted_only_until_its_certificate_expires() {
     for seed in sweep(1..3, 0..3) {
         let mut world = world(seed, 50_000, &[(4, Odd::EndsAt(30))], None);
         let topic = world.topic("news");
-        (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
+        for agent in 0..AGENTS {
+            world.subscribe(agent, topic, Start::Live);
+        }
         let (root, sql) = (ZonePath::root(), "SELECT COUNT(*) AS n FROM zone");
         world.run(Duration::from_secs(20), &mut Blind);
         world.set_summary(4, &root, "early", Some(sql)).unwrap();
@@ -176,7 +180,9 @@ fn a_member_is_accepted_only_until_its_certificate_expires() {
         let received = talk(&mut world, topic);
         assert!(!received.0.iter().any(|(_, sender)| *sender == 4), "{seed}");
         let others = (0..AGENTS).filter(|agent| *agent != 4);
-        others.for_each(|agent| assert_eq!(count(&world, agent), AGENTS - 1, "{seed}: {agent}"));
+        for agent in others {
+            assert_eq!(count(&world, agent), AGENTS - 1, "{seed}: {agent}");
+        }
         assert!(world.stats(0).rejected(Reject::Expired) > 0);
         // Functions that it installed in time stay, also for new members; later ones are refused.
         world.set_summary(4, &root, "late", Some(sql)).unwrap();

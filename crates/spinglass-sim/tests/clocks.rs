@@ -49,7 +49,9 @@ fn minority_wrong(agents: usize, rng: &mut Prng) -> Vec<i64> {
     // The right clocks jitter by up to 2 s, which causes no correction.
     off.resize_with(agents, || rng.below(4_000) as i64 - 2_000);
     let places = off.len();
-    (1..places).for_each(|last| off.swap(last, rng.index(last + 1)));
+    for last in 1..places {
+        off.swap(last, rng.index(last + 1));
+    }
     off
 }
 
@@ -81,9 +83,9 @@ fn all_members_follow_a_majority_with_wrong_clocks_and_none_is_removed() {
         let mut world = region(&off, false, seed);
         run(&mut world, 90);
         assert_eq!(missing(&world), 0, "seed {seed}");
-        (0..5).for_each(|agent| {
+        for agent in 0..5 {
             assert!((error_ms(&world, agent) - ahead_ms).abs() < 15_000, "seed {seed}");
-        });
+        }
     }
 }
 

@@ -43,9 +43,13 @@ fn run(seed: u64, broken: &[(usize, Way)]) -> Run {
     setup.region_members = 16;
     let mut world = World::new(setup, Network::default());
     let topic = world.topic("news");
-    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(5), &mut Blind);
-    broken.iter().for_each(|(member, way)| world.corrupt(*member, [*way]));
+    for (member, way) in broken.iter() {
+        world.corrupt(*member, [*way]);
+    }
     let is_whole = |member: &usize| !broken.iter().any(|(it, _)| it == member);
     let sent = |world: &World| -> u64 {
         (0..MEMBERS).filter(is_whole).map(|member| world.stats(member).bytes_sent).sum()

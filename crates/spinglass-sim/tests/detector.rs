@@ -45,7 +45,9 @@ fn all_agents_remove_crashed_agents_within_15_seconds() {
     for seed in sweep(0..3, 0..20) {
         let mut world = region(64, seed, Network { loss_ppm: 50_000, ..Network::default() });
         let dead = [7, 19, 40];
-        dead.iter().for_each(|agent| world.crash(*agent));
+        for agent in dead.iter() {
+            world.crash(*agent);
+        }
         run(&mut world, 15);
         for agent in dead {
             assert_eq!(missing(&world, agent), 61, "agent {agent} of seed {seed}");
@@ -96,7 +98,9 @@ fn an_isolated_member_accuses_no_healthy_one_after_it_returns() {
     for seed in sweep(0..2, 0..8) {
         let mut world = region(64, seed, Network::default());
         for _ in 0..6 {
-            (0..16).for_each(|agent| world.block(agent, Duration::from_millis(8192)));
+            for agent in 0..16 {
+                world.block(agent, Duration::from_millis(8192));
+            }
             run(&mut world, 10);
         }
         let healthy: Vec<_> = removed(&world).into_iter().filter(|other| *other >= 16).collect();

@@ -55,7 +55,9 @@ fn world(seed: u64, loss_ppm: u32) -> World {
 fn listening(seed: u64, loss_ppm: u32) -> (World, TopicId) {
     let mut world = world(seed, loss_ppm);
     let topic = world.topic("news");
-    (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
+    for agent in 0..AGENTS {
+        world.subscribe(agent, topic, Start::Live);
+    }
     world.run(Duration::from_secs(20), &mut Blind);
     (world, topic)
 }
@@ -319,7 +321,9 @@ fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expire
         talk(&mut world, topic, &[4], 5, &mut received);
         world.run(Duration::from_secs(5), &mut received);
         let all = (0..AGENTS).filter(|agent| *agent != 4);
-        all.for_each(|agent| assert_eq!(received.count(agent, 4), 50, "seed {seed}: {agent}"));
+        for agent in all {
+            assert_eq!(received.count(agent, 4), 50, "seed {seed}: {agent}");
+        }
         assert_eq!(
             world.give_directive(9, NewDirective::Release(who()), &mut Blind).is_ok(),
             duration.is_some(),
@@ -355,7 +359,9 @@ fn admin_directives_are_accepted_only_from_authorized_members() {
         world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
         world.run(Duration::from_secs(10), &mut Blind);
         let others = (0..AGENTS).filter(|agent| *agent != 5);
-        others.for_each(|agent| assert_eq!(world.node(agent).unwrap().epoch(), 1, "seed {seed}"));
+        for agent in others {
+            assert_eq!(world.node(agent).unwrap().epoch(), 1, "seed {seed}");
+        }
     }
 }
 
@@ -424,7 +430,9 @@ fn access_rules_set_by_a_directive_apply_to_all_members_until_withdrawn() {
         talk(&mut world, topic, &[4], 5, &mut received);
         world.run(Duration::from_secs(5), &mut received);
         let all = (0..AGENTS).filter(|agent| *agent != 4);
-        all.for_each(|agent| assert_eq!(received.count(agent, 4), 50, "seed {seed}: {agent}"));
+        for agent in all {
+            assert_eq!(received.count(agent, 4), 50, "seed {seed}: {agent}");
+        }
     }
 }
 
@@ -633,7 +641,9 @@ fn a_member_that_renews_its_certificate_before_expiry_loses_no_message() {
         setup.papers = Some(Papers { odd, ..Papers::default() });
         let mut world = World::new(setup, Network { loss_ppm: 50_000, ..Network::default() });
         let topic = world.topic("news");
-        (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
+        for agent in 0..AGENTS {
+            world.subscribe(agent, topic, Start::Live);
+        }
         world.run(Duration::from_secs(30), &mut Blind);
         world.renew(4, 3600, &mut Blind).unwrap();
         let mut received = Received::default();

@@ -54,7 +54,9 @@ fn world(members: usize, seed: u64, is_certified: bool, loss_ppm: u32) -> World 
     }
     let mut world = World::new(setup, Network { loss_ppm, ..Network::default() });
     let topic = world.topic("news");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(if is_certified { 40 } else { 3 }), &mut Blind);
     world
 }
@@ -200,7 +202,9 @@ fn no_honest_member_is_ever_taken_for_an_equivocator() {
         };
         let mut world = World::new(setup, network);
         let topic = world.topic("news");
-        (0..24).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..24 {
+            world.subscribe(member, topic, Start::Live);
+        }
         world.corrupt(3, [Way::Forge, Way::Accuse, Way::FarFuture]);
         let mut received = Received::default();
         for turn in 0..30_usize {
@@ -212,10 +216,12 @@ fn no_honest_member_is_ever_taken_for_an_equivocator() {
             let victim = 4 + (turn * 7) % 20;
             match turn % 5 {
                 0 => world.crash(victim),
-                1 => (0..24).for_each(|member| {
-                    world.restart(member);
-                    world.subscribe(member, topic, Start::Live);
-                }),
+                1 => {
+                    for member in 0..24 {
+                        world.restart(member);
+                        world.subscribe(member, topic, Start::Live);
+                    }
+                }
                 2 => world.network.parts = (0..24).map(|member| u8::from(member < 12)).collect(),
                 3 => world.network.parts.clear(),
                 _ => world.set_clock(victim, if turn % 2 == 0 { -50_000 } else { 50_000 }),

@@ -52,7 +52,9 @@ impl Group {
         let mut world = World::new(setup, network);
         world.set_socket_bytes(4 << 20);
         let topic = world.topic("fast");
-        (0..subscribers).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..subscribers {
+            world.subscribe(member, topic, Start::Live);
+        }
         let mut received = Received::default();
         world.run(Duration::from_secs(3), &mut received);
         for member in 1..MEMBERS {
@@ -114,7 +116,9 @@ fn assert_steady(subscribers: usize, count: usize, disturb: fn(&mut World, usize
         let mut members = group.healthy(&[]);
         members.sort_by_key(|member| group.world.stats(*member).packets_forwarded);
         let disturbed = members.split_off(members.len() - count);
-        disturbed.iter().for_each(|member| disturb(&mut group.world, *member));
+        for member in disturbed.iter() {
+            disturb(&mut group.world, *member);
+        }
         let [first, later] = [group.publish(&disturbed), group.publish(&disturbed)];
         let context = format!("seed {seed}: {calm:?}, then {first:?} and {later:?}");
         assert!(later.messages > calm.messages * 9 / 10, "{context}");
@@ -181,7 +185,9 @@ fn healthy_members_have_no_gaps_when_30_percent_of_members_feign_overload() {
 fn a_new_publisher_quickly_reaches_full_throughput_and_signs_large_batches() {
     for seed in spinglass_testbed::seeds(0..1) {
         let mut group = Group::new(seed, MEMBERS);
-        (1..MEMBERS).for_each(|member| group.world.set_speed(member, 2.0 * SPEED));
+        for member in 1..MEMBERS {
+            group.world.set_speed(member, 2.0 * SPEED);
+        }
         let [_, early, _] = [100, 200, 200].map(|ticks| group.publish_for(ticks, &[]).messages);
         let before = group.world.stats(0).signatures_made;
         let steady = group.publish_for(1_000, &[]).messages;
@@ -230,7 +236,9 @@ fn a_steady_stream_is_routed_around_a_forwarder_with_a_narrow_link() {
         let network = Network { delay_max: Network::default().delay_min, ..Network::default() };
         let mut world = World::new(setup, network);
         let topic = world.topic("steady");
-        (0..17).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..17 {
+            world.subscribe(member, topic, Start::Live);
+        }
         world.run(Duration::from_secs(5), &mut Blind);
         let mut healthy: Vec<usize> = (1..17).collect();
         for step in 0..800 {

@@ -78,7 +78,9 @@ fn invariants_hold_under_a_flood_with_separate_reply_ports() {
         for member in 0..24 {
             world.register_topic(member, "flood");
         }
-        (0..24).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..24 {
+            world.subscribe(member, topic, Start::Live);
+        }
         let (mut second, mut published) = (0, 0);
         while published < 30 {
             assert!(second < JOIN_SECONDS_MAX, "seed {seed}: everybody comes in");

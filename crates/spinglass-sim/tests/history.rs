@@ -14,8 +14,12 @@ fn idle_members_send_few_digests_only_if_they_keep_histories() {
     let digests = |with_history: usize| {
         let mut world = World::new(Setup::new(4, Config::lan(), 1), Network::default());
         let topic = world.topic("orders");
-        (0..with_history).for_each(|member| world.keep_history(member, BYTES, AGE));
-        (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..with_history {
+            world.keep_history(member, BYTES, AGE);
+        }
+        for member in 0..4 {
+            world.subscribe(member, topic, Start::Live);
+        }
         let [before, after] = [(); 2].map(|()| {
             world.run(60 * S, &mut Blind);
             world.stats(0).digests_sent

@@ -38,7 +38,9 @@ fn a_member_restarted_with_a_stale_incarnation_rejoins_and_its_message_arrives_o
         let setup = Setup { region_members: 0, ..Setup::new(AGENTS, Config::lan(), seed) };
         let mut world = World::new(setup, Network { loss_ppm: 20_000, ..Network::default() });
         let topic = world.topic("news");
-        (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
+        for agent in 0..AGENTS {
+            world.subscribe(agent, topic, Start::Live);
+        }
         run(&mut world, 20, &mut Blind);
         let former = incarnation(&world);
         world.crash(BACK);

@@ -93,7 +93,9 @@ fn a_subscriber_gets_messages_sent_before_its_subscription_has_propagated() {
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
         // One next to the sender, the others in other regions, near and far.
         let takers = [SENDER - 1, 1, 9, 10, 30];
-        takers.iter().for_each(|member| fleet.subscribe(*member, Start::Live));
+        for member in takers.iter() {
+            fleet.subscribe(*member, Start::Live);
+        }
         fleet.send(1, 40);
         fleet.run(20);
         for taker in takers {
@@ -149,19 +151,33 @@ fn a_late_subscriber_gets_retained_messages_only_on_request() {
         fleet.run(120);
         // In a region that takes the topic already, in one that does not, and in the sender's.
         let (late, live) = ([10, 33, SENDER - 1], [11, 34]);
-        late.iter().for_each(|member| fleet.subscribe(*member, Start::Buffered));
-        live.iter().for_each(|member| fleet.subscribe(*member, Start::Live));
+        for member in late.iter() {
+            fleet.subscribe(*member, Start::Buffered);
+        }
+        for member in live.iter() {
+            fleet.subscribe(*member, Start::Live);
+        }
         fleet.run(30);
         let last: Vec<u32> = (280..300).collect();
         let what = format!("seed {seed}, {bytes} bytes");
-        late.iter().for_each(|it| assert_eq!(fleet.got.numbers[*it], last, "{it}, {what}"));
-        late.iter().for_each(|it| assert_eq!(fleet.got.kept[*it], last, "{it}, {what}"));
-        live.iter().for_each(|it| assert_eq!(fleet.got.numbers[*it], [0; 0], "{it}, {what}"));
+        for it in late.iter() {
+            assert_eq!(fleet.got.numbers[*it], last, "{it}, {what}");
+        }
+        for it in late.iter() {
+            assert_eq!(fleet.got.kept[*it], last, "{it}, {what}");
+        }
+        for it in live.iter() {
+            assert_eq!(fleet.got.numbers[*it], [0; 0], "{it}, {what}");
+        }
         fleet.send(50, bytes);
         fleet.run(10);
         let whole: Vec<u32> = (280..350).collect();
-        late.iter().for_each(|it| assert_eq!(fleet.got.numbers[*it], whole, "{it}, {what}"));
-        live.iter().for_each(|it| assert_eq!(fleet.got.numbers[*it], whole[20..], "{it}, {what}"));
+        for it in late.iter() {
+            assert_eq!(fleet.got.numbers[*it], whole, "{it}, {what}");
+        }
+        for it in live.iter() {
+            assert_eq!(fleet.got.numbers[*it], whole[20..], "{it}, {what}");
+        }
         assert_eq!(fleet.got.gaps, [0; MEMBERS], "{what}");
     }
 }
@@ -174,12 +190,16 @@ fn retained_messages_are_delivered_again_on_a_repeated_request() {
         let loss_ppm = if seed % 2 == 0 { 100_000 } else { 0 };
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
         let takers = [9, 10, 12, SENDER - 1];
-        takers.iter().for_each(|member| fleet.subscribe(*member, Start::Live));
+        for member in takers.iter() {
+            fleet.subscribe(*member, Start::Live);
+        }
         fleet.run(5);
         fleet.world.keep(SENDER, fleet.topic, Keep::Last(20));
         fleet.send(100, bytes);
         fleet.run(120);
-        takers.iter().for_each(|member| fleet.subscribe(*member, Start::Buffered));
+        for member in takers.iter() {
+            fleet.subscribe(*member, Start::Buffered);
+        }
         fleet.run(30);
         let once_more: Vec<u32> = (0..100).chain(80..100).collect();
         let what = format!("seed {seed}, {bytes} bytes");
@@ -226,7 +246,9 @@ fn a_new_subscription_after_unsubscribing_uses_its_own_start_position() {
 fn retained_messages_survive_the_crash_of_some_of_their_holders() {
     for seed in sweep(0..2, 0..6) {
         let mut fleet = Fleet::new(Config::lan(), 0, seed);
-        (0..16).for_each(|member| fleet.subscribe(member, Start::Live));
+        for member in 0..16 {
+            fleet.subscribe(member, Start::Live);
+        }
         fleet.run(5);
         fleet.world.keep(SENDER, fleet.topic, Keep::Last(100));
         fleet.send(200, 900);
@@ -282,7 +304,9 @@ fn a_subscriber_that_was_briefly_cut_off_as_a_stream_ended_gets_its_last_message
     for seed in sweep(0..3, 0..10) {
         let mut fleet = Fleet::new(Config::lan(), 200_000, seed);
         let deaf = 17;
-        [deaf, 30].iter().for_each(|member| fleet.subscribe(*member, Start::Live));
+        for member in [deaf, 30].iter() {
+            fleet.subscribe(*member, Start::Live);
+        }
         fleet.run(10);
         fleet.send(300, 40);
         let blocked = (0..MEMBERS).filter(|other| *other != deaf).map(|other| (other, deaf));
@@ -302,7 +326,9 @@ impl Fleet {
     fn retaining_topics(&mut self, count: usize) -> Vec<TopicId> {
         let name = |at| self.world.name_topic(SENDER, &format!("many/{at}"));
         let topics: Vec<_> = (0..count).map(name).collect();
-        topics.iter().for_each(|topic| self.world.keep(SENDER, *topic, Keep::Last(1)));
+        for topic in topics.iter() {
+            self.world.keep(SENDER, *topic, Keep::Last(1));
+        }
         topics
     }
 

@@ -39,7 +39,9 @@ fn lost_packets_are_repaired_over_paths_with_long_round_trips() {
         for seed in sweep(0..1, 0..3) {
             let mut world = fleet(round_trip_ms, 50_000, region_members, seed);
             let (topic, mut received) = (world.topic("far"), Received::default());
-            (1..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+            for member in 1..MEMBERS {
+                world.subscribe(member, topic, Start::Live);
+            }
             world.run(Duration::from_secs(20), &mut received);
             for _ in 0..1_000 {
                 world.publish(0, topic, vec![7_u8; 100], &mut received).unwrap();
@@ -64,8 +66,9 @@ fn a_late_subscriber_behind_a_narrow_link_gets_large_retained_messages() {
     }
     world.run(Duration::from_secs(15), &mut received);
     let to = Some(Pipe::new(250_000, 25_000));
-    (3..MEMBERS)
-        .for_each(|it| _ = world.network.thin.insert(it, Thin { from: None, to: to.clone() }));
+    for it in 3..MEMBERS {
+        world.network.thin.insert(it, Thin { from: None, to: to.clone() });
+    }
     world.subscribe(reader, topic, Start::Buffered);
     world.run(Duration::from_secs(50), &mut received);
     assert_eq!((received.messages[reader], received.gaps), (3, 0));
@@ -90,7 +93,9 @@ fn the_first_query_to_a_distant_region_completes_in_one_round_trip() {
 fn high_latency_is_not_mistaken_for_congestion_and_crashes_are_still_detected() {
     let mut world = fleet(1_200, 0, 0, 1);
     let topic = world.topic("far");
-    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(30), &mut Blind);
     for _ in 0..40 {
         world.run(Duration::from_millis(250), &mut Blind);

@@ -27,7 +27,9 @@ fn group(network: Network) -> (World, TopicId) {
     (config.fixed_pace, config.multicast.dissemination) = (true, Dissemination::Multicast);
     let mut world = World::new(Setup::new(MEMBERS, config, 7), network);
     let topic = world.topic("machines");
-    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(1), &mut Blind);
     (world, topic)
 }

@@ -143,7 +143,9 @@ impl Case {
         let (bulk, light) = (world.topic("bulk"), world.topic("light"));
         let (received, offered) = (vec![Default::default(); self.members], BTreeMap::new());
         let (mut traffic, observed) = (Traffic { bulk, received, offered }, self.slow.end - 1);
-        self.subscribers.clone().for_each(|member| world.subscribe(member, bulk, Start::Live));
+        for member in self.subscribers.clone() {
+            world.subscribe(member, bulk, Start::Live);
+        }
         world.subscribe(observed, light, Start::Live);
         world.run(Duration::from_secs(10), &mut traffic);
         let (mut published, mut lights, mut before) = (0, 0, (0, 0));

@@ -41,13 +41,19 @@ impl Group {
         let mut world = World::new(setup, network);
         world.set_socket_bytes(4 << 20);
         if !is_wide {
-            (0..members).for_each(|member| world.keep_history(member, 32 << 20, 900 * S));
+            for member in 0..members {
+                world.keep_history(member, 32 << 20, 900 * S);
+            }
         }
         let topic = world.topic("bulk");
-        (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..members {
+            world.subscribe(member, topic, Start::Live);
+        }
         let mut group = Self { world, topic, received: Received(vec![0; members]), sent: 0 };
         group.world.run(3 * S, &mut group.received);
-        (0..members).for_each(|member| group.limit(member, LINK));
+        for member in 0..members {
+            group.limit(member, LINK);
+        }
         group
     }
 
@@ -146,7 +152,9 @@ fn assert_outlasts(count: usize, disturb: fn(&mut Group, usize)) {
         let [narrow, wide] = [false, true].map(|is_wide| {
             let mut group = Group::new(seed, MEMBERS, is_wide);
             group.flood(2, healthy.clone());
-            (healthy.end..MEMBERS).for_each(|member| disturb(&mut group, member));
+            for member in healthy.end..MEMBERS {
+                disturb(&mut group, member);
+            }
             let share = group.flood(6, healthy.clone());
             if !is_wide {
                 group.assert_complete(healthy.clone());
@@ -192,7 +200,9 @@ fn the_narrow_trees_outlast_random_loss() {
 fn a_member_that_subscribes_again_follows_the_stream_at_once() {
     for seed in spinglass_testbed::seeds(0..1) {
         let mut group = Group::new(seed, 8, false);
-        (0..8).for_each(|member| group.limit(member, LINK * 2 / 5));
+        for member in 0..8 {
+            group.limit(member, LINK * 2 / 5);
+        }
         group.flood(6, 1..8);
         group.world.rate(3, group.topic, Rating::NONE);
         group.flood(2, 1..2);

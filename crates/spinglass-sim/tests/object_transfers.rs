@@ -149,7 +149,9 @@ impl Group {
     fn fetch(&mut self, case: &str, fetchers: Range<usize>) -> Outcome {
         let case = format!("{case}, seed {}", self.world.setup().seed);
         (self.traffic, self.refused) = (Traffic::default(), 0);
-        fetchers.clone().for_each(|fetcher| self.start(fetcher));
+        for fetcher in fetchers.clone() {
+            self.start(fetcher);
+        }
         let mut steps = 0;
         while fetchers.clone().any(|it| matches!(self.state(it), ObjectState::Fetching { .. })) {
             self.run(1);
@@ -157,7 +159,9 @@ impl Group {
             assert!(steps < 20_000, "{case}: no end");
             if steps % 16 == 0 {
                 let nodes = [HOLDER, fetchers.start].map(|member| self.world.node(member));
-                nodes.into_iter().flatten().for_each(Node::check_invariants);
+                for node in nodes.into_iter().flatten() {
+                    node.check_invariants();
+                }
             }
         }
         for fetcher in fetchers {
@@ -183,7 +187,9 @@ impl Group {
 fn sixteen_megabytes_cross_an_idle_gigabit_link_in_half_a_second() {
     for seed in seeds() {
         let mut group = Group::new(2, 16 * MB, uplink(path(0), 1000 * MBIT, 10), seed);
-        (0..2).for_each(|member| group.world.share_machine([member], Machine::new(1)));
+        for member in 0..2 {
+            group.world.share_machine([member], Machine::new(1));
+        }
         let outcome = group.fetch("idle", 1..2);
         assert!(outcome.seconds <= 0.5 && outcome.overhead < 1.01);
     }
@@ -273,7 +279,9 @@ fn a_stream_at_full_speed_keeps_most_of_its_rate_during_an_object_transfer() {
             group.stream = (25, 1000);
             group.run(1000);
             group.traffic.latencies.clear();
-            fetchers.for_each(|fetcher| group.start(fetcher));
+            for fetcher in fetchers {
+                group.start(fetcher);
+            }
             group.run(500);
             assert_eq!(group.traffic.gaps, 0);
             group.traffic.latencies.len()
@@ -322,7 +330,9 @@ fn an_object_transfer_does_not_overload_a_member_with_a_slow_cpu() {
             group.stream = (1, 8);
             let outcome = group.fetch(&format!("member {slow} is slow"), 1..2);
             assert!(outcome.latency_ms < 30 && outcome.overhead < 1.15 && outcome.seconds < 2.0);
-            overheads.extend((slow == HOLDER).then_some(outcome.overhead));
+            if slow == HOLDER {
+                overheads.push(outcome.overhead);
+            }
             assert_eq!(group.total(|it| it.accusations_made), 0);
         }
     }

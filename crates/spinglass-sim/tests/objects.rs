@@ -71,7 +71,9 @@ fn run_until_held(
 ) {
     for _ in 0..60 {
         if agents.iter().all(|agent| has(world, *agent, name, bytes)) {
-            agents.iter().for_each(|agent| world.node(*agent).unwrap().check_invariants());
+            for agent in agents.iter() {
+                world.node(*agent).unwrap().check_invariants();
+            }
             return;
         }
         run(world, 1, observer);
@@ -177,7 +179,9 @@ fn an_object_fetch_succeeds_despite_a_dead_source() {
         world.fetch_object(1, name, &mut Blind).unwrap();
         run_until_held(&mut world, &[1], (&name, &bytes), &mut Blind);
         let late = [2, 3, 12];
-        late.iter().for_each(|agent| world.fetch_object(*agent, name, &mut Blind).unwrap());
+        for agent in late.iter() {
+            world.fetch_object(*agent, name, &mut Blind).unwrap();
+        }
         world.run(Duration::from_millis(700), &mut Blind);
         assert!(!late.iter().all(|agent| has(&world, *agent, &name, &bytes)), "seed {seed}");
         world.crash(0);
@@ -208,7 +212,9 @@ fn forged_object_pieces_are_rejected_and_the_fetch_still_completes() {
         assert_eq!(world.put_object(4, "doc", bytes.clone()), Ok(name));
         let honest = [0, 1, 3];
         run(&mut world, 20, &mut Blind);
-        honest.iter().for_each(|agent| world.fetch_object(*agent, name, &mut Blind).unwrap());
+        for agent in honest.iter() {
+            world.fetch_object(*agent, name, &mut Blind).unwrap();
+        }
         run_until_held(&mut world, &honest, (&name, &bytes), &mut Blind);
         whole += honest.len();
         for agent in honest {

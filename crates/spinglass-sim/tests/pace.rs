@@ -75,7 +75,9 @@ fn steady(is_fixed: bool) -> (u64, u64) {
     setup.config.fixed_pace = is_fixed;
     let mut world = World::new(setup, Network::default());
     let topic = world.topic("steady");
-    (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..4 {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(2), &mut Blind);
     let mut second = || {
         let mut refused = 0;
@@ -178,7 +180,9 @@ fn eager(members: usize, speed: f64, config: Config) -> ([u64; 10], u64) {
     world.set_socket_bytes(4 << 20);
     world.share_machine(0..members, Machine { speed, ..Machine::new(2) });
     let topic = world.topic("eager");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(1), &mut Blind);
     let message = Bytes::from(vec![7; 4096]);
     let mut half = world.stats(0);

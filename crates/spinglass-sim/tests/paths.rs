@@ -132,7 +132,9 @@ fn no_message_is_lost_when_a_member_changes_its_advertised_address() {
         let mut world = world(seed, LetsIn::Everybody);
         let topic = world.topic("news");
         let mut received = Received { next: vec![0; 8] };
-        (0..8).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..8 {
+            world.subscribe(member, topic, Start::Live);
+        }
         world.run(Duration::from_secs(1), &mut received);
         for number in 0..200_u32 {
             // The member that moves is the sender in every other seed.

@@ -160,7 +160,9 @@ fn a_region_without_a_matching_pattern_gets_no_packets_once_topic_names_are_know
 
 #[test]
 fn wildcard_subscriptions_support_sampling_unsubscribing_and_retained_messages() {
-    (0..4).for_each(shared_ended_and_kept);
+    for seed in 0..4 {
+        shared_ended_and_kept(seed);
+    }
 }
 
 fn shared_ended_and_kept(seed: u64) {
@@ -243,7 +245,9 @@ fn a_live_only_wildcard_subscription_skips_old_messages_that_its_own_node_buffer
     // Right afterwards, with all messages held for repair, and later with only retained ones.
     for (seconds, members) in [(0, [8, 9]), (60, [10, 11])] {
         fleet.run(seconds);
-        members.into_iter().for_each(|member| fleet.take(member, "grid/#", Start::Live, 1.0));
+        for member in members {
+            fleet.take(member, "grid/#", Start::Live, 1.0);
+        }
         fleet.run(10);
         // A member that is no carrier may get the tail of the stream that has just ended.
         for carrier in members.into_iter().filter(|member| CARRIERS.contains(member)) {

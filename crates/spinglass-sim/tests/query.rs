@@ -174,7 +174,9 @@ fn answers_report_unreachable_agents_and_contain_no_invented_rows() {
                 *agent != asker && (agent % 5 < rng.index(3) || (25..30).contains(agent))
             })
             .collect();
-        dead.iter().for_each(|agent| world.crash(*agent));
+        for agent in dead.iter() {
+            world.crash(*agent);
+        }
         let cut = rng.index(3);
         if rng.chance_ppm(500_000) {
             let part = |agent: usize| u8::from(agent / 15 == cut && asker / 15 != cut);

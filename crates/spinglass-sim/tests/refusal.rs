@@ -116,7 +116,9 @@ fn give(victim: &mut Driver, mut next: impl FnMut(u32, &mut [u8]) -> usize) -> u
 /// Each `number` gives a different sender.
 fn sealed_forgery(number: u32, crypto: &mut RealCrypto) -> Vec<u8> {
     let mut public_key = crypto.public_key();
-    public_key.0.iter_mut().zip(number.to_le_bytes()).for_each(|(byte, more)| *byte ^= more);
+    for (byte, more) in public_key.0.iter_mut().zip(number.to_le_bytes()) {
+        *byte ^= more;
+    }
     let sender = MemberId::from_hash(crypto.hash(Domain::Member, &public_key.0));
     let boot = Boot { sender, salt: Salt([3; 16]), generation: 0 };
     let mut link = Link::new(Epoch(0), boot, crypto).expect("the group's key is there");
@@ -188,7 +190,9 @@ fn a_forged_datagram_costs_no_memory_or_signature_check_and_gets_no_reply() {
     let observed = give(&mut victim, |_, buffer| {
         let damaged = 16 + rng.index(genuine.len() - 16);
         buffer.split_at_mut(genuine.len()).0.copy_from_slice(&genuine);
-        buffer.iter_mut().skip(damaged).take(1).for_each(|byte| *byte ^= 1);
+        for byte in buffer.iter_mut().skip(damaged).take(1) {
+            *byte ^= 1;
+        }
         genuine.len()
     });
     assert_eq!([strange, observed], [0, 0], "bytes of memory that one takes");

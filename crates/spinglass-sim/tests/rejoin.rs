@@ -62,11 +62,15 @@ fn slowest_heal(seed: u64, is_fast: bool) -> Duration {
         }
     }
     let heal = |_| {
-        (0..2 + rng.below(20)).for_each(|_| _ = pairs.exchange(&mut world, topic));
+        for _ in 0..2 + rng.below(20) {
+            pairs.exchange(&mut world, topic);
+        }
         let (sides, longest) = (2 + rng.below(2), [30, 140][rng.index(2)]);
         world.network.parts = (0..world.len()).map(|_| rng.below(sides) as u8).collect();
         let cut = 2 + rng.below(longest) as u32;
-        (0..cut).for_each(|_| _ = pairs.exchange(&mut world, topic));
+        for _ in 0..cut {
+            pairs.exchange(&mut world, topic);
+        }
         let parts = std::mem::take(&mut world.network.parts);
         let took =
             STEP * (0..200).take_while(|_| !pairs.exchange(&mut world, topic)).count() as u32;
@@ -94,7 +98,9 @@ fn a_subscriber_removed_during_a_partition_rejoins_and_gets_all_of_a_fast_stream
     for seed in spinglass_testbed::sweep(0..1, 0..3) {
         let mut world = World::new(Setup::new(4, Config::lan(), seed), Network::default());
         let topic = world.topic("fast");
-        (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..4 {
+            world.subscribe(member, topic, Start::Live);
+        }
         for (parts, seconds) in [(vec![], 3), (vec![0, 0, 0, 1], 10), (vec![], 5)] {
             world.network.parts = parts;
             world.run(Duration::from_secs(seconds), &mut Blind);
@@ -125,7 +131,9 @@ fn packets_lost_during_a_partition_do_not_slow_the_publisher_after_it_heals() {
         let network = Network { delay_min: delay, delay_max: delay, ..Network::default() };
         let mut world = World::new(setup, network);
         let topic = world.topic("steady");
-        (1..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 1..4 {
+            world.subscribe(member, topic, Start::Live);
+        }
         world.run(Duration::from_secs(5), &mut Blind);
         let mut accepted = Vec::new();
         for (parts, seconds) in [(vec![], 5), (cut.to_vec(), 30), (vec![], 20)] {

@@ -16,7 +16,9 @@ fn group(members: usize, loss_ppm: u32, seed: u64) -> (World, TopicId) {
     let network = Network { loss_ppm, ..Network::default() };
     let mut world = World::new(Setup::new(members, config, seed), network);
     let topic = world.topic("repairs");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(1), &mut Blind);
     (world, topic)
 }
@@ -94,7 +96,9 @@ fn late_far_away(seed: u64) -> (u64, u64) {
     let mut world =
         World::new(Setup::new(members, config, seed), Network { topology, ..Network::default() });
     let topic = world.topic("repairs");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut stream = |seconds: u64| {
         for _ in 0..seconds * 100 {
             world.publish(0, topic, vec![7_u8; 210], &mut Blind).unwrap();
@@ -129,7 +133,9 @@ fn the_sender_repairs_lost_packets_when_no_member_of_the_receivers_region_respon
         let setup = Setup { region_members: 16, ..Setup::new(32, Config::lan(), seed) };
         let mut world = World::new(setup, Network::default());
         let topic = world.topic("repairs");
-        (0..32).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..32 {
+            world.subscribe(member, topic, Start::Live);
+        }
         world.run(Duration::from_secs(2), &mut Blind);
         let send = |world: &mut World, messages| {
             for _ in 0..messages {
@@ -142,7 +148,9 @@ fn the_sender_repairs_lost_packets_when_no_member_of_the_receivers_region_respon
         send(&mut world, 300);
         world.network.parts.clear();
         send(&mut world, 20);
-        (16..31).for_each(|member| world.block(member, Duration::from_millis(2_500)));
+        for member in 16..31 {
+            world.block(member, Duration::from_millis(2_500));
+        }
         world.run(Duration::from_secs(4), &mut Blind);
         let stats = world.stats(31);
         assert_eq!((stats.messages_delivered, stats.packets_lost), (820, 0), "seed {seed}");

@@ -66,7 +66,9 @@ fn a_restarted_subscriber_joins_streams_at_their_current_position_without_a_gap(
         setup.region_members = 2;
         let mut world = World::new(setup, Network::default());
         let topic = world.topic("traffic");
-        (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..MEMBERS {
+            world.subscribe(member, topic, Start::Live);
+        }
         let mut received = Received::default();
         send(&mut world, topic, Duration::from_secs(3), &mut received);
         for member in [0, 2, 1, 3] {
@@ -113,7 +115,9 @@ fn messages_stay_in_order_if_their_sender_restarts_around_a_subscribers_outage()
     for seed in sweep(0..6, 0..12) {
         let mut world = World::new(Setup::new(MEMBERS, Config::lan(), seed), Network::default());
         let (topic, mut numbers) = (world.topic("numbers"), Numbers::default());
-        (1..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 1..MEMBERS {
+            world.subscribe(member, topic, Start::Live);
+        }
         world.run(Duration::from_secs(4), &mut numbers);
         // A step takes 10 ms. The restart comes 1 s before the heal, with it, or 1 s later.
         let heal = [400, 1_300][seed as usize % 2];
@@ -143,7 +147,9 @@ struct GapStarts(Vec<u64>);
 impl Observer for GapStarts {
     fn event(&mut self, _: Instant, member: usize, _incarnation: u64, event: &Event) {
         if let Event::Gap(gap) = event {
-            self.0.extend((member == MEMBERS - 1).then_some(gap.from.0));
+            if member == MEMBERS - 1 {
+                self.0.push(gap.from.0);
+            }
         }
     }
 }
@@ -154,7 +160,9 @@ fn a_streams_lost_first_packets_are_reported_as_a_gap_even_after_a_second_outage
     config.multicast.give_up_rounds_min = 100;
     let mut world = World::new(Setup::new(MEMBERS, config, 1), Network::default());
     let (topic, mut gaps) = (world.topic("numbers"), GapStarts::default());
-    (1..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 1..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(4), &mut gaps);
     world.network.blocked.insert((MEMBERS - 1, 0));
     let mut send_until = |is_cut: bool, member: usize, packets: u64| {

@@ -48,7 +48,9 @@ impl Fleet {
     fn with_pattern(config: Config, loss_ppm: u32, seed: u64) -> Self {
         let mut fleet =
             Self::new(Setup { region_members: 6, ..Setup::new(12, config, seed) }, loss_ppm);
-        SUBSCRIBERS.into_iter().for_each(|member| fleet.subscribe_to_all(member, Start::Live));
+        for member in SUBSCRIBERS {
+            fleet.subscribe_to_all(member, Start::Live);
+        }
         fleet.run(15_000);
         fleet
     }
@@ -136,7 +138,9 @@ fn beyond_the_stream_limit_each_message_is_delivered_or_reported_as_a_gap() {
         let mut config = Config::lan();
         config.multicast.streams_max = 8;
         let mut fleet = Fleet::with_pattern(config, loss_ppm, seed);
-        (0..10).for_each(|_| fleet.send_to_each(100, Keep::Last(0)));
+        for _ in 0..10 {
+            fleet.send_to_each(100, Keep::Last(0));
+        }
         fleet.world.network.loss_ppm = 0;
         fleet.send_to_each(100, Keep::Last(0));
         fleet.run(25_000);
@@ -211,7 +215,9 @@ fn five_thousand_senders_reach_the_subscribers_of_one_topic_under_loss() {
     let (mut fleet, mut rng) = (Fleet::new(setup, 50_000), Prng::new(1));
     fleet.world.settle(&[]);
     let (topic, subscribers) = (fleet.world.topic("logs"), [7, 8, 4_321]);
-    subscribers.into_iter().for_each(|member| fleet.world.subscribe(member, topic, Start::Live));
+    for member in subscribers {
+        fleet.world.subscribe(member, topic, Start::Live);
+    }
     fleet.run(11_000);
     let digests = |fleet: &Fleet| fleet.world.stats(4_321).datagrams_received;
     let before = digests(&fleet);
@@ -241,7 +247,9 @@ fn however_many_members_die_at_once_the_others_drop_them_within_twenty_seconds()
         let mut fleet = Fleet::new(setup, 20_000);
         fleet.run(15_000);
         assert!(fleet.known_members().all(|known| known == members));
-        (left..members).for_each(|member| fleet.world.crash(member));
+        for member in left..members {
+            fleet.world.crash(member);
+        }
         let mut most = Vec::new();
         for _ in 0..20 {
             fleet.run(1_000);

@@ -198,14 +198,18 @@ fn urgent_messages_reach_every_subscriber_with_a_nonzero_sampling_rate() {
 /// `for_all` go first.
 #[test]
 fn messages_marked_for_all_subscribers_overtake_queued_ordinary_messages() {
-    (0..6).for_each(next_in_turn);
+    for seed in 0..6 {
+        next_in_turn(seed);
+    }
 }
 
 fn next_in_turn(seed: u64) {
     let mut group = Group::new(Dissemination::Trees, 0, seed);
     let topics: Vec<TopicId> =
         (0..30).map(|at| group.world.topic(&format!("readings/{at}"))).collect();
-    topics.iter().for_each(|topic| group.world.subscribe(1, *topic, Start::Live));
+    for topic in topics.iter() {
+        group.world.subscribe(1, *topic, Start::Live);
+    }
     group.world.run(Duration::from_secs(2), &mut group.got);
     let plain = (0..20).flat_map(|_| topics.iter().copied()).map(|topic| (1, topic));
     for (number, topic) in plain.chain([(1_000_u32, group.topic.for_all())]) {
@@ -290,7 +294,9 @@ impl Few {
         let members = setup.members;
         let mut world = World::new(setup, Network { loss_ppm, ..Network::default() });
         let topic = world.topic("readings");
-        takers.iter().for_each(|member| world.subscribe(*member, topic, Start::Live));
+        for member in takers.iter() {
+            world.subscribe(*member, topic, Start::Live);
+        }
         let mut got = Got { numbers: vec![Vec::new(); members], lost: 0 };
         world.run(Duration::from_secs(10), &mut got);
         Self { world, topic, got }

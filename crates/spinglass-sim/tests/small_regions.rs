@@ -55,7 +55,9 @@ fn longest(of: usize, count: usize, loss_ppm: u32, dead: &[usize]) -> u64 {
     let seconds = sweep(0..3, 0..5).map(|seed| {
         let mut world = regions(of, count, seed, loss_ppm);
         assert_eq!(counted(&world), (world.len(), world.len()), "regions of {of}, seed {seed}");
-        dead.iter().for_each(|agent| world.crash(*agent));
+        for agent in dead.iter() {
+            world.crash(*agent);
+        }
         let left = world.len() - dead.len();
         seconds_until(&mut world, left)
     });
@@ -157,9 +159,13 @@ fn a_region_rejoins_the_fleet_after_all_its_agents_have_restarted() {
     for of in 1..=3 {
         let mut world = regions(of, 3, of as u64, 0);
         run(&mut world, 600);
-        (of..2 * of).for_each(|agent| world.crash(agent));
+        for agent in of..2 * of {
+            world.crash(agent);
+        }
         assert!(seconds_until(&mut world, 2 * of) <= KNOWN_SECONDS);
-        (of..2 * of).for_each(|agent| world.restart(agent));
+        for agent in of..2 * of {
+            world.restart(agent);
+        }
         let seconds = seconds_until(&mut world, 3 * of);
         assert!(seconds <= 8, "regions of {of}: {seconds} s");
     }

@@ -72,12 +72,16 @@ fn crashed_zone_representatives_are_replaced_and_member_counts_stay_correct() {
     rounds(&mut world, 60);
     // Two of each region's three representatives, and in one region all three.
     let dead: Vec<usize> = (0..45).filter(|agent| agent % 5 < 2 || *agent == 22).collect();
-    dead.iter().for_each(|agent| world.crash(*agent));
+    for agent in dead.iter() {
+        world.crash(*agent);
+    }
     rounds(&mut world, 120);
     for agent in (0..45).filter(|agent| !dead.contains(agent)) {
         assert_eq!(count(&world, agent), 26, "agent {agent}");
     }
-    dead.iter().for_each(|agent| world.restart(*agent));
+    for agent in dead.iter() {
+        world.restart(*agent);
+    }
     rounds(&mut world, 90);
     for agent in 0..45 {
         assert_eq!(count(&world, agent), 45, "agent {agent}");

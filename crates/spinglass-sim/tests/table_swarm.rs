@@ -23,7 +23,9 @@ fn table_invariants_hold_under_all_kinds_of_fault_at_once() {
     for report in &reports {
         rows += report.rows;
         removed += report.removed;
-        refused.iter_mut().zip(report.refused).for_each(|(sum, count)| *sum += count);
+        for (sum, count) in refused.iter_mut().zip(report.refused) {
+            *sum += count;
+        }
     }
     // The faults occurred, and so did the refusals. A single seed need not have them all.
     if reports.len() < 8 {

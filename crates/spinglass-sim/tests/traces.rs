@@ -68,7 +68,9 @@ fn run(way: Dissemination, loss_ppm: u32, one_in: u32, seed: u64) -> (World, See
     let network = Network { loss_ppm, ..Network::default() };
     let mut world = World::new(setup, network);
     let topic = world.topic("followed");
-    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut seers = Seers::default();
     world.run(Duration::from_secs(1), &mut seers);
     for message in 0..MESSAGES {

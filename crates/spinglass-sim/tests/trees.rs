@@ -36,7 +36,9 @@ fn waiting(dead: usize, spares: bool) -> Vec<usize> {
     setup.region_members = REGION;
     let mut world = World::new(setup, Network::default());
     let topic = world.topic("trees");
-    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut received = Received::default();
     world.run(Duration::from_secs(1), &mut received);
     world.crash(dead);
@@ -65,7 +67,9 @@ fn ip_multicast_over_a_simulated_topology_does_not_cross_a_network_partition() {
     let network = Network { topology, ..Network::default() };
     let mut world = World::new(Setup::new(REGION, config, 7), network);
     let topic = world.topic("parts");
-    (0..REGION).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..REGION {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut received = Received::default();
     world.run(Duration::from_secs(1), &mut received);
     world.network.parts = (0..REGION).map(|member| u8::from(member >= 4)).collect();

@@ -62,7 +62,9 @@ fn leaves(count: usize, seed: u64) -> Vec<usize> {
     }
     let mut world = World::new(Setup::new(MEMBERS, Config::lan(), seed), Network::default());
     let topic = world.topic("loss");
-    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(2), &mut Blind);
     world.publish(0, topic, vec![0; MESSAGE_BYTES], &mut Blind).unwrap();
     world.run(Duration::from_secs(1), &mut Blind);
@@ -84,10 +86,14 @@ fn p99(case: Case, seed: u64) -> u64 {
     let network = Network { delay_min, delay_max, loss_ppm, thin, ..Network::default() };
     let mut world = World::new(Setup::new(MEMBERS, Config::lan(), seed), network);
     let topic = world.topic("loss");
-    (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..MEMBERS {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut delays = Delays { healthy, millis: Vec::new() };
     world.run(Duration::from_secs(2), &mut delays);
-    sleepers.into_iter().for_each(|member| world.set_sleep(member, 800_000));
+    for member in sleepers {
+        world.set_sleep(member, 800_000);
+    }
     for _ in 0..case.per_second * SECONDS {
         let mut payload = world.now().monotonic.as_nanos().to_le_bytes().to_vec();
         payload.resize(MESSAGE_BYTES, 0);

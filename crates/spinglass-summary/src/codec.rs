@@ -66,7 +66,9 @@ impl Value {
             Self::List(items) => {
                 buffer.push(LIST);
                 put_varint(items.len() as u64, buffer);
-                items.iter().for_each(|item| item.encode(buffer));
+                for item in items.iter() {
+                    item.encode(buffer);
+                }
             }
         }
     }

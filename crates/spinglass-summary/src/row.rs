@@ -159,7 +159,9 @@ impl From<&Row> for RowBuilder {
 impl FromIterator<(Name, Value)> for Row {
     fn from_iter<I: IntoIterator<Item = (Name, Value)>>(attributes: I) -> Self {
         let mut builder = RowBuilder::default();
-        attributes.into_iter().for_each(|(name, value)| builder.set(name, value));
+        for (name, value) in attributes {
+            builder.set(name, value);
+        }
         builder.build()
     }
 }

@@ -59,7 +59,9 @@ fn summarised(function: &Function, zone: &str, rows: &[Row]) -> Row {
     for function in [&Function::parse(CORE).expect("valid SQL"), function] {
         let evaluation = function.evaluate(&keyed, Budget::default());
         assert_eq!(evaluation.errors, [], "{}", function.sql());
-        evaluation.row.iter().for_each(|(name, value)| made.set(name.clone(), value.clone()));
+        for (name, value) in evaluation.row.iter() {
+            made.set(name.clone(), value.clone());
+        }
     }
     made.build()
 }

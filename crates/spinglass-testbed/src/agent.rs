@@ -130,6 +130,8 @@ struct Files(Vec<PathBuf>);
 
 impl Drop for Files {
     fn drop(&mut self) {
-        self.0.iter().for_each(|file| drop(fs::remove_file(file)));
+        for file in self.0.iter() {
+            drop(fs::remove_file(file));
+        }
     }
 }

@@ -64,7 +64,9 @@ impl Link {
         });
         carry(Arc::clone(&near), Arc::clone(&far), Arc::clone(&link.shape), 1);
         carry(far, near, Arc::clone(&link.shape), 2);
-        link.ends.iter().for_each(Interface::set_up);
+        for interface in link.ends.iter() {
+            interface.set_up();
+        }
         link
     }
 

@@ -141,7 +141,9 @@ impl Interface {
 
     #[track_caller]
     pub(crate) fn set_up(&self) {
-        self.setup.iter().for_each(|words| self.namespace.ip(words));
+        for words in self.setup.iter() {
+            self.namespace.ip(words);
+        }
         self.namespace.ip(&format!("link set {} up", self.name));
     }
 }

@@ -38,7 +38,9 @@ fn sockets(shape: Shape) -> (Link, [UdpSocket; 2]) {
 /// Sends `count` datagrams, then end markers until one gets through. Returns how many of the
 /// datagrams arrived.
 fn transfer(from: &UdpSocket, to: &UdpSocket, count: usize) -> usize {
-    (0..count).for_each(|_| assert_eq!(from.send(&[0; BYTES]).unwrap(), BYTES));
+    for _ in 0..count {
+        assert_eq!(from.send(&[0; BYTES]).unwrap(), BYTES);
+    }
     let mut received = 0;
     for _ in 0..1000 {
         match to.recv(&mut [0; BYTES]) {

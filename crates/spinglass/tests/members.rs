@@ -258,7 +258,9 @@ async fn batched_messages_count_individually_against_a_subscriptions_queue_limit
         nodes[0].group("news").publish("first").await.unwrap();
         next_message(&mut slow).await;
         for batches in 1..=10 {
-            (0..8).for_each(|_| nodes[0].group("news").try_publish("ten bytes.").unwrap());
+            for _ in 0..8 {
+                nodes[0].group("news").try_publish("ten bytes.").unwrap();
+            }
             patiently(async {
                 while nodes[1].stats().await.protocol.messages_delivered <= 8 * batches {
                     tokio::task::yield_now().await;

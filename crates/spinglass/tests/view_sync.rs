@@ -54,7 +54,9 @@ async fn members_get_the_same_messages_in_each_view_while_one_joins_and_one_dies
         tokio::spawn(chatter(Arc::clone(&group), readers.len()));
         readers.push(tokio::spawn(read(group)));
     };
-    joined.into_iter().for_each(|group| run(group.unwrap()));
+    for group in joined {
+        run(group.unwrap());
+    }
     tokio::time::sleep(Duration::from_millis(300)).await;
     run(patiently(nodes[3].group("chat").ordered(Founders::none()).fifo()).await.unwrap());
     tokio::time::sleep(Duration::from_millis(500)).await;

@@ -42,7 +42,9 @@ pub(super) fn text(product: &str) -> Result<String> {
             ensure!(!text("license").is_empty(), "{name} says nothing of its licence");
             found.push(format!("{}\n", text("license")));
         }
-        found.into_iter().for_each(|found| texts.entry(found).or_default().push(name.clone()));
+        for found in found {
+            texts.entry(found).or_default().push(name.clone());
+        }
     }
     let parts = texts.into_iter().map(|(text, names)| {
         let line = "-".repeat(80);

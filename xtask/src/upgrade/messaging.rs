@@ -56,7 +56,9 @@ pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) -> Result<()> {
         && report.check("upgrade", || it.move_to(Version::Today, &FIRST))
         && report.check("upgrade_rest", || it.move_to(Version::Today, &REST))
         && report.check("rollback", || it.move_to(Version::Released, &REST[..1]));
-    it.users.values_mut().for_each(|users| users.clients = None);
+    for users in it.users.values_mut() {
+        users.clients = None;
+    }
     report.check("all_arrived", || it.check_arrival());
     let History { items, replies, live, retained, failures } = it.recorder.history();
     let (items, replies, messages) = (items.len(), replies.len(), live.len() + retained.len());

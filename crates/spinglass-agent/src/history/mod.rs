@@ -275,7 +275,9 @@ impl Watcher {
             let old = self.latest.insert(member, Arc::clone(&row));
             let old_time = old.as_ref().and_then(|it| it.attributes().get(FAILURES_CLEARED));
             let time = row.attributes().get(FAILURES_CLEARED).filter(|it| old_time != Some(it));
-            time.into_iter().for_each(|it| log.failures.clear_until(it));
+            if let Some(it) = time {
+                log.failures.clear_until(it);
+            }
             // No event reports a machine that came back while this agent was down.
             if log.failures.machines.front().is_some_and(|it| it.since < self.begun) {
                 let (zone, name) = (row.zone().to_string(), row.name().to_owned());

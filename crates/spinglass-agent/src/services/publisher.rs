@@ -86,7 +86,9 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
         loop {
             let target = targets.borrow_and_update().clone();
             let mut service = target.service(&self.name);
-            service.tags.extend(is_primary.borrow_and_update().then(|| PRIMARY.into()));
+            if *is_primary.borrow_and_update() {
+                service.tags.push(PRIMARY.into());
+            }
             let Declaration { weight, load, .. } = &target.declaration;
             if std::mem::replace(&mut declared_weight, *weight) == *weight && load.is_some() {
                 Service { weight: service.weight, load: service.load, .. } = offer.service();

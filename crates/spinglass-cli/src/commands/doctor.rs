@@ -528,7 +528,9 @@ async fn peers(client: &Client) -> Vec<Finding> {
             let says = format!("a summary of {} has no value: {error}", zone.path);
             Finding::warning("summaries", says, "`spinglass summary explain` says what it costs")
         }));
-        findings.extend(zone.region.then(|| reachability(zone)));
+        if zone.region {
+            findings.push(reachability(zone));
+        }
         findings.extend(zone.region.then(|| forwarders(zone)).flatten());
     }
     findings

@@ -98,7 +98,9 @@ pub(crate) async fn members(options: &Members, format: Format) -> Result<Verdict
 fn mixed_versions(machines: &[Machine]) -> Option<String> {
     let mut versions = BTreeMap::<&str, Vec<&str>>::new();
     for Machine { name, version, .. } in machines {
-        version.iter().for_each(|version| versions.entry(version).or_default().push(name));
+        for version in version.iter() {
+            versions.entry(version).or_default().push(name);
+        }
     }
     let describe = |(version, mut names): (&str, Vec<&str>)| {
         names.sort_unstable();

@@ -343,9 +343,15 @@ async fn forward_messages(
             continue;
         }
         let mut id = format!("{kind} {} {} {}", stream.sender, stream.incarnation.0, first.0);
-        id.extend((index > 0).then(|| format!(".{index}")));
-        id.extend(is_pattern.then(|| format!(" {}", stream.topic.plain())));
-        id.extend(stream.topic.is_for_all().then_some(" for-all"));
+        if index > 0 {
+            id.push_str(&format!(".{index}"));
+        }
+        if is_pattern {
+            id.push_str(&format!(" {}", stream.topic.plain()));
+        }
+        if stream.topic.is_for_all() {
+            id.push_str(" for-all");
+        }
         let event = HandlerEvent {
             kind: kind.clone(),
             id,

@@ -172,7 +172,9 @@ impl Table {
             (Some(a), Some(b)) => b.compare(a),
             _ => a.is_none().cmp(&b.is_none()),
         });
-        rows.iter_mut().zip(keyed).for_each(|(row, (_, sorted))| *row = sorted);
+        for (row, (_, sorted)) in rows.iter_mut().zip(keyed) {
+            *row = sorted;
+        }
         if self.sort == Column::Name && self.is_reversed {
             rows.reverse();
         }

@@ -149,10 +149,9 @@ async fn a_long_message_is_delivered_over_a_lossy_modem_with_200_byte_frames() {
         while let Ok((length, from)) = modem.recv_from(&mut frame) {
             nodes.insert(from);
             count += 1;
-            nodes
-                .iter()
-                .filter(|_| count % 7 > 0)
-                .for_each(|to| drop(modem.send_to(&frame[..length], to)));
+            for to in nodes.iter().filter(|_| count % 7 > 0) {
+                drop(modem.send_to(&frame[..length], to));
+            }
         }
     });
     let (mut subscription, text) = (second.subscribe("t").unwrap(), "0123456789".repeat(400));

@@ -42,7 +42,9 @@ impl<'a> Root<'a> {
         root.copy(program, "/usr/bin/spinglass");
         let libraries = run(Command::new("ldd").arg(program));
         let libraries = libraries.split_whitespace().filter(|word| word.starts_with('/'));
-        libraries.for_each(|library| root.copy(Path::new(library), library));
+        for library in libraries {
+            root.copy(Path::new(library), library);
+        }
         root.folder("/tmp", 0, 0o1777);
         root.folder("/proc", 0, 0o555);
         root

@@ -12,7 +12,9 @@ use super::{Scene, failure, set, status, stdout};
 fn contents(agent: &Agent) -> Vec<Value> {
     let mut entries: Vec<Value> =
         serde_json::from_str(&stdout(agent.ask(&["kv", "list", "--json"]))).unwrap();
-    entries.iter_mut().for_each(|entry| entry["revision"] = Value::Null);
+    for entry in entries.iter_mut() {
+        entry["revision"] = Value::Null;
+    }
     entries
 }
 

@@ -18,7 +18,9 @@ fn writes_whose_clients_disconnect_without_a_quorum_take_no_effect() {
     }
     let (scene, http) = (Scene::new("gone"), Http::new());
     let [agent, others @ ..] = &scene.fleet(&http.options());
-    others.iter().for_each(|other| other.process.signal(Signal::STOP));
+    for other in others.iter() {
+        other.process.signal(Signal::STOP);
+    }
     wait_for("no quorum", || status(agent)["availability"] == "no_quorum");
 
     let command = Process::spawn(&mut scene.spinglass(agent, &["kv", "set", "gone/socket", "v"]));
@@ -36,7 +38,9 @@ fn writes_whose_clients_disconnect_without_a_quorum_take_no_effect() {
     }
     drop(put);
 
-    others.iter().for_each(|other| other.process.signal(Signal::CONT));
+    for other in others.iter() {
+        other.process.signal(Signal::CONT);
+    }
     set(agent, "later", "v");
     let keys = agent.text(&["kv", "list"]);
     assert!(keys.contains("later") && !keys.contains("gone"), "{keys}");

@@ -62,8 +62,12 @@ impl Scene {
         let first = self.agent(0, &[&["--store-expect", "3"], first].concat());
         let [second, third] = [1, 2].map(|it| self.agent(it, &["--seeds", &first.address]));
         let agents = [first, second, third];
-        agents.iter().for_each(|agent| agent.wait_for("/", "nmembers", "3"));
-        agents.iter().for_each(|agent| drop(set(agent, "ready", "yes")));
+        for agent in agents.iter() {
+            agent.wait_for("/", "nmembers", "3");
+        }
+        for agent in agents.iter() {
+            drop(set(agent, "ready", "yes"));
+        }
         wait_for("three keepers", || agents.iter().all(|it| status(it)["keepers"] == 3));
         agents
     }

@@ -79,7 +79,9 @@ fn keepers_are_listed_by_name_everywhere_and_through_a_crash_a_restart_and_quoru
 
     // The restarted agent has only its own disk for the names.
     let names = format!("{one}/state.names");
-    [leader, other].iter().for_each(|it| scene.wait_for_text(&names, &format!("kv{it}")));
+    for it in [leader, other].iter() {
+        scene.wait_for_text(&names, &format!("kv{it}"));
+    }
     (servers[one], servers[other]) = (None, None);
     wait_for("the client has no leader", || metric(&http[3], "store_has_leader") == Some(0.0));
     assert_eq!(states(&client), ["kv0 unknown", "kv1 unknown", "kv2 unknown"]);

@@ -19,7 +19,9 @@ fn start_on_two_networks(fleet: &Fleet) -> [Process; 3] {
 fn an_agent_and_the_only_live_seed_reconnect_over_the_backup_network() {
     let Some(fleet) = Fleet::new("lastseed", 3) else { return };
     let [_seed, dead, _other] = start_on_two_networks(&fleet);
-    [1, 3].into_iter().for_each(|at| fleet.wait_for_members(at, 3));
+    for at in [1, 3] {
+        fleet.wait_for_members(at, 3);
+    }
     drop(dead);
     fleet.namespace(0).ip("link set br0 down");
     wait_for("both meet on the backup network", || {
@@ -36,7 +38,9 @@ fn a_fleet_moves_to_its_backup_network_and_back() {
     for (ports, network) in
         [("master br0", "10.88."), ("nomaster", "10.89."), ("master br0", "10.88.")]
     {
-        machines.iter().for_each(|at| switch.ip(&format!("link set p{at} {ports}")));
+        for at in machines.iter() {
+            switch.ip(&format!("link set p{at} {ports}"));
+        }
         wait_for(&format!("all meet on {network}"), || {
             let count = |at| fleet.members(at).iter().filter(|it| it.starts_with(network)).count();
             machines.map(count) == [3; 3]

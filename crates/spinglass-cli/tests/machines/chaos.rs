@@ -247,9 +247,13 @@ impl Chaos<'_> {
     fn split(&self, indices: &[usize], time: Duration) {
         let machines: Vec<usize> = indices.iter().map(|it| self.agents[*it].machine).collect();
         eprintln!("    machines {machines:?} are cut off for {time:?}");
-        machines.iter().for_each(|machine| plug(self.fleet, *machine, 1));
+        for machine in machines.iter() {
+            plug(self.fleet, *machine, 1);
+        }
         sleep(time);
-        machines.iter().for_each(|machine| plug(self.fleet, *machine, 0));
+        for machine in machines.iter() {
+            plug(self.fleet, *machine, 0);
+        }
         // A later step could hide what the agents make of a long cut.
         if time >= LONG_CUT_MIN {
             self.wait_until_served();
@@ -302,11 +306,15 @@ impl Chaos<'_> {
     /// Starts the fleet, injects each kind of fault and membership change, and then random ones
     /// until `end`.
     fn run(&mut self, end: Instant) {
-        (0..AGENTS_MIN).for_each(|_| self.join());
+        for _ in 0..AGENTS_MIN {
+            self.join();
+        }
         for step in [Step::LongCut, Step::Join, Step::Join] {
             self.take(step);
         }
-        SHORT.into_iter().for_each(|step| self.take(step));
+        for step in SHORT {
+            self.take(step);
+        }
         for step in [Step::Replace, Step::LongSplit] {
             self.take(step);
             self.take_any(&SHORT);
@@ -315,7 +323,9 @@ impl Chaos<'_> {
             self.take(step);
         }
         while Instant::now() < end {
-            (0..3).for_each(|_| self.take_any(&SHORT));
+            for _ in 0..3 {
+                self.take_any(&SHORT);
+            }
             self.take_any(&OTHERS);
         }
         self.wait_until_served();

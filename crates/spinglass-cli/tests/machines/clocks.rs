@@ -44,7 +44,9 @@ fn machines_with_clock_skew_stay_members_and_raise_an_alarm() {
     let _right: Vec<Process> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
     let _ahead = agent_at(&fleet, 4, "+5m", "");
     let _behind = agent_at(&fleet, 5, "-2h", "");
-    (1..=5).for_each(|machine| fleet.wait_for_members(machine, 5));
+    for machine in 1..=5 {
+        fleet.wait_for_members(machine, 5);
+    }
     for (machine, what) in [(4, "5 min ahead"), (5, "2 h behind")] {
         wait_for("it says so", || says_clock(&fleet, machine));
         let doctor = fleet.says(machine, "doctor");

@@ -28,7 +28,9 @@ fn failures_in_regions_of_one_or_two_machines_are_detected() {
 fn a_machine_whose_link_is_down_reports_its_isolation() {
     let Some(fleet) = Fleet::new("cut", 3) else { return };
     let _agents = [fleet.agent(1, ""), fleet.agent(2, ""), fleet.agent(3, "")];
-    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
+    for machine in 1..=3 {
+        fleet.wait_for_members(machine, 3);
+    }
     let link = |state| fleet.namespace(3).ip(&format!("link set eth0 {state}"));
     link("down");
     wait_for("n3 is not ready", || {
@@ -40,5 +42,7 @@ fn a_machine_whose_link_is_down_reports_its_isolation() {
     assert_eq!(fleet.http(1, "/readyz").0, 200);
     link("up");
     wait_for("n3 is ready again", || fleet.http(3, "/readyz").0 == 200);
-    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
+    for machine in 1..=3 {
+        fleet.wait_for_members(machine, 3);
+    }
 }

@@ -57,7 +57,9 @@ impl Servers {
             it.shell(machine, &format!("mkdir etc{machine} lib{machine}"));
             it.configure(machine, "");
         }
-        ALL.into_iter().for_each(|machine| it.start(machine));
+        for machine in ALL {
+            it.start(machine);
+        }
         it.fleet.wait_for_members(1, 3);
         wait_for("a store", || it.fleet.says(1, "kv set config precious").starts_with("revision"));
         it.entry = it.fleet.says(1, "kv get config --json");
@@ -168,7 +170,9 @@ fn the_store_survives_turning_certificates_on_and_off() {
         servers.stop(machine);
         servers.configure(machine, &format!("identity = \"lib{machine}/state.key\""));
     }
-    ALL.into_iter().for_each(|machine| servers.start(machine));
+    for machine in ALL {
+        servers.start(machine);
+    }
     servers.assert_whole();
 }
 
@@ -195,7 +199,9 @@ fn servers_refuse_other_identities_and_resume_with_their_own() {
         }
     }
     servers.shell(1, "mv kept lib1/state.key");
-    ALL.into_iter().for_each(|machine| servers.start(machine));
+    for machine in ALL {
+        servers.start(machine);
+    }
     servers.assert_whole();
 }
 
@@ -203,8 +209,12 @@ fn servers_refuse_other_identities_and_resume_with_their_own() {
 fn a_revoked_server_returns_under_a_new_key_once_its_log_is_moved_away() {
     let Some(mut servers) = Servers::new("rekey") else { return };
     servers.certify();
-    ALL.into_iter().for_each(|machine| servers.stop(machine));
-    ALL.into_iter().for_each(|machine| servers.start(machine));
+    for machine in ALL {
+        servers.stop(machine);
+    }
+    for machine in ALL {
+        servers.start(machine);
+    }
     servers.assert_whole();
     servers.shell(1, "spinglass ca revoke n3.crt --ca ca; spinglass respond revoke ca/revoked.crl");
     servers.stop(3);
@@ -226,13 +236,17 @@ fn logs_that_were_set_aside_bring_the_store_back() {
         servers.stop(n);
         servers.shell(n, &format!("mv lib{n}/state.store lib{n}/state.store.old"));
     }
-    ALL.into_iter().for_each(|machine| servers.start(machine));
+    for machine in ALL {
+        servers.start(machine);
+    }
     servers.fleet.wait_for_members(1, 3);
     for machine in ALL {
         servers.stop(machine);
         let log = format!("lib{machine}/state.store");
         servers.shell(machine, &format!("mv {log}.old {log}"));
     }
-    ALL.into_iter().for_each(|machine| servers.start(machine));
+    for machine in ALL {
+        servers.start(machine);
+    }
     servers.assert_whole();
 }

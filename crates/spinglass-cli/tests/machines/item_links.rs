@@ -10,7 +10,9 @@ use super::fleet::{Fleet, address, is_installed};
 fn item_list_over_a_slow_link_finishes_and_never_succeeds_with_partial_results() {
     let Some(fleet) = Fleet::new("slowitems", 3).filter(|_| is_installed("tc")) else { return };
     let _agents = [1, 2, 3].map(|it| fleet.agent(it, &format!("--seeds {}", address(1))));
-    [1, 2, 3].into_iter().for_each(|it| fleet.wait_for_members(it, 3));
+    for it in [1, 2, 3] {
+        fleet.wait_for_members(it, 3);
+    }
     let _holder = fleet.start(2, fleet.ours(2, "item watch #"));
     let topics = [("large", 2000), ("a", 5), ("b", 5), ("c", 5), ("d", 5)];
     for (topic, count) in topics {

@@ -78,7 +78,9 @@ fn longest_pause(writers: &mut [Writer], happens: impl FnOnce() + Send) -> Durat
 fn join(mebibytes: u64) -> Option<[Duration; 3]> {
     let fleet = Fleet::new("joins", 4)?;
     let mut agents: Vec<Process> = (1..=3).map(|machine| fleet.agent(machine, "")).collect();
-    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
+    for machine in 1..=3 {
+        fleet.wait_for_members(machine, 3);
+    }
     // A client at each agent: one of them gives the state.
     let mut writers = [1, 2, 3].map(|machine| Writer::at(&fleet, machine));
     for part in 0..(mebibytes << 20) / VALUE_BYTES {
@@ -110,7 +112,9 @@ fn the_store_accepts_writes_during_state_transfer_to_a_new_agent() {
 fn the_store_goes_on_accepting_writes_after_its_leader_or_a_follower_is_killed() {
     let Some(fleet) = Fleet::new("pauses", MACHINES) else { return };
     let mut agents: Vec<Process> = (1..=MACHINES).map(|machine| fleet.agent(machine, "")).collect();
-    (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
+    for machine in 1..=MACHINES {
+        fleet.wait_for_members(machine, MACHINES);
+    }
     assert!(!fleet.says(1, "kv set beat 0").contains("error"));
     let deaths = number("PAUSES_DEATHS", 1) as usize;
     let mut pauses = [Vec::new(), Vec::new()];

@@ -126,7 +126,9 @@ fn shape(place: &str, json: &Json, found: &mut BTreeSet<String>) {
             return;
         }
         Json::Array(items) => {
-            items.iter().for_each(|item| shape(&format!("{place}[]"), item, found));
+            for item in items.iter() {
+                shape(&format!("{place}[]"), item, found);
+            }
             "list"
         }
         Json::Null => "null",

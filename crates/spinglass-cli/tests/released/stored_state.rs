@@ -219,7 +219,9 @@ fn store_files_left_by_an_earlier_release_after_a_power_loss_keep_all_keys() {
 fn open_fleet(release: &str) {
     let stored = Stored::restore(release, "fleet", "power");
     let agents = stored.start();
-    agents.iter().for_each(|agent| stored.assert_keys(agent));
+    for agent in agents.iter() {
+        stored.assert_keys(agent);
+    }
     stored.assert_undamaged();
     stored.assert_continues(&agents[1]);
     wait_for("the key with a short TTL expires", || {

@@ -41,7 +41,9 @@ fn load_based_weighting_gives_slower_servers_a_lower_weight() {
     let servers = 2..=count + 1;
     let _agents: Vec<_> = (1..=count + 1).map(|it| fleet.agent(it, "--no-sql")).collect();
     let _workers: Vec<_> = servers.clone().map(|it| worker(&fleet, it)).collect();
-    servers.clone().for_each(|it| offer(&fleet, it, "--load http:/load"));
+    for it in servers.clone() {
+        offer(&fleet, it, "--load http:/load");
+    }
     let _proxy = haproxy(&fleet);
     // 70 % of what all can do.
     let rate = servers.clone().map(|it| 700 / milliseconds(it) as u64).sum();
@@ -67,9 +69,9 @@ fn load_based_weighting_gives_slower_servers_a_lower_weight() {
         (spread, run["p99_s"].as_f64().unwrap())
     };
     let (found, weights) = (measure(), weights());
-    servers
-        .clone()
-        .for_each(|it| offer(&fleet, it, &format!("--weight {}", 2000 / milliseconds(it))));
+    for it in servers.clone() {
+        offer(&fleet, it, &format!("--weight {}", 2000 / milliseconds(it)));
+    }
     let exact = measure();
     let report = json!({ "busiest_over_mean": found.0, "p99_over_exact": found.1 / exact.1,
         "p99_s": found.1, "exact_busiest_over_mean": exact.0, "weights": weights });

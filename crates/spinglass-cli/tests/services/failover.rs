@@ -166,8 +166,12 @@ fn start_handler(fleet: &Fleet) {
 /// partitions.
 fn start(fleet: &Fleet) -> Vec<Process> {
     let agents = (1..=3).map(|machine| agent(fleet, machine, &[1, 2, 3])).collect();
-    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
-    (1..=3).for_each(|machine| wait_for_keepers(fleet, machine, 3));
+    for machine in 1..=3 {
+        fleet.wait_for_members(machine, 3);
+    }
+    for machine in 1..=3 {
+        wait_for_keepers(fleet, machine, 3);
+    }
     declare_all(fleet, &[VICTIM, 1, 2]);
     agents
 }
@@ -386,7 +390,9 @@ fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
     let Some(fleet) = Fleet::new("replaced", 5) else { return };
     let _teardown = Teardown(&fleet, 5);
     let small = [VICTIM, 4];
-    small.iter().for_each(|machine| plug(&fleet, *machine, 1));
+    for machine in small.iter() {
+        plug(&fleet, *machine, 1);
+    }
     // The others have no handler: while there are two stores, each would grant its lock.
     for machine in [1, 2, 5] {
         fs::write(fleet.folder.join(format!("agent{machine}.toml")), "")
@@ -400,7 +406,9 @@ fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
     declare_all(&fleet, &small);
     start_handler(&fleet);
     let before = Journal::read(&fleet);
-    small.iter().for_each(|machine| plug(&fleet, *machine, 0));
+    for machine in small.iter() {
+        plug(&fleet, *machine, 0);
+    }
     wait_for("the small store gives way", || fleet.says(4, "kv get store") == "large\n");
     wait_for_new_terms(&fleet, &before, &small);
     wait_until_handled(&fleet);

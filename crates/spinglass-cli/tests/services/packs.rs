@@ -211,7 +211,9 @@ fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
     ];
     as_postgres(&fleet, 2, &programs, &start);
     let mut agents: Vec<Process> = (1..=MACHINES).map(|it| agent(&fleet, &programs, it)).collect();
-    (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
+    for machine in 1..=MACHINES {
+        fleet.wait_for_members(machine, MACHINES);
+    }
     assert!(fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("kv runs").success());
     wait_for("there is a primary", || primary(&fleet).is_some());
     let ready = |machine: usize| {
@@ -241,7 +243,9 @@ fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
         let ending = Stop(ended);
         for failure in 0..failures {
             // A machine that was cut off rejoins its region later than the store.
-            (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
+            for machine in 1..=MACHINES {
+                fleet.wait_for_members(machine, MACHINES);
+            }
             let old = primary(fleet).expect("a primary is elected");
             let (new, begun) = (5 - old, Instant::now());
             let link = |state| fleet.namespace(0).ip(&format!("link set p{old} {state}"));

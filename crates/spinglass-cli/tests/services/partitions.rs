@@ -90,7 +90,9 @@ fn partition_data_follows_ownership_as_servers_join_drain_and_fail() {
         fs::create_dir(fleet.folder.join(folder)).expect("mkdir succeeds");
     }
     let _agents = [1, 2, 3].map(|it| fleet.agent(it, &format!("--services-from {}", address(it))));
-    (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
+    for machine in 1..=3 {
+        fleet.wait_for_members(machine, 3);
+    }
     let file = |owner: &str, partition: usize| fleet.folder.join(format!("{owner}/{partition}"));
     let have_all = |machines: &[usize]| {
         for (partition, owner) in owners(&fleet, machines).iter().enumerate() {

@@ -115,7 +115,9 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
     let all = PROXY..=count + 1;
     let mut agents: Vec<Process> =
         all.clone().map(|machine| fleet.agent(machine, "--no-sql")).collect();
-    all.clone().for_each(|machine| fleet.wait_for_members(machine, count + 1));
+    for machine in all.clone() {
+        fleet.wait_for_members(machine, count + 1);
+    }
     let mut servers: Vec<Process> = all.skip(1).map(|machine| server(&fleet, machine)).collect();
     let offer = |machine: usize| {
         wait_for("the server works", || {
@@ -123,7 +125,9 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
             fleet.says(machine, words).contains("passing")
         });
     };
-    (2..=count + 1).for_each(offer);
+    for number in 2..=count + 1 {
+        offer(number);
+    }
     let _proxy = start(&fleet);
     let ask = || fleet.run_at(PROXY, "curl").args(["-s", &format!("127.0.0.1:{PORT}")]).output();
     let answers =

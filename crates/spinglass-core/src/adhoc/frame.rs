@@ -153,7 +153,9 @@ impl Record {
         out.put(&self.incarnation);
         out.put_u8(self.topic.len() as u8);
         out.put(self.topic.as_bytes());
-        self.bridged.iter().for_each(|member| out.put(&member.0));
+        for member in self.bridged.iter() {
+            out.put(&member.0);
+        }
     }
 }
 
@@ -172,7 +174,9 @@ impl<'a> Packet<'a> {
 
     fn put(&self, out: &mut Vec<u8>) {
         out.put_u64(self.stream);
-        [self.sequence, self.age, self.pause].into_iter().for_each(|it| out.put_varint(it.into()));
+        for it in [self.sequence, self.age, self.pause] {
+            out.put_varint(it.into());
+        }
         out.put_u8(self.flags);
         out.put(&self.signature.0);
         out.put(self.content);
@@ -220,9 +224,9 @@ impl Control {
 
     fn put(&self, out: &mut Vec<u8>) {
         out.put(&[self.kind, self.hops, self.rank.hops]);
-        [self.id, self.to, self.rank.leader, self.rank.count]
-            .into_iter()
-            .for_each(|it| out.put_u32(it));
+        for it in [self.id, self.to, self.rank.leader, self.rank.count] {
+            out.put_u32(it);
+        }
     }
 }
 
@@ -270,7 +274,9 @@ impl<'a> Frame<'a> {
             }
             Self::Hello(distance, neighbours) => {
                 out.put_u8(*distance);
-                neighbours.iter().for_each(|tag| out.put_u32(*tag));
+                for tag in neighbours.iter() {
+                    out.put_u32(*tag);
+                }
                 2
             }
             Self::Walk(walk) => {

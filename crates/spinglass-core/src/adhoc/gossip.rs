@@ -207,7 +207,9 @@ impl Node {
         });
         let answer: Vec<Repair> = fitting.collect();
         let has_any = !answer.is_empty();
-        answer.into_iter().for_each(|repair| self.post_repair(now, repair, walk.steps == 0));
+        for repair in answer {
+            self.post_repair(now, repair, walk.steps == 0);
+        }
         has_any
     }
 

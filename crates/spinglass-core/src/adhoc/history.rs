@@ -180,9 +180,9 @@ impl History {
     /// stream of the publisher that uses the most memory.
     fn shed(&mut self, bytes: usize) -> Option<()> {
         let mut origins = BTreeMap::<MemberId, usize>::new();
-        self.streams
-            .values()
-            .for_each(|it| *origins.entry(it.source.origin).or_default() += it.bytes);
+        for it in self.streams.values() {
+            *origins.entry(it.source.origin).or_default() += it.bytes;
+        }
         let stream = self
             .streams
             .values_mut()

@@ -219,7 +219,9 @@ impl Node {
 
     pub(super) fn choose_followed(&mut self) {
         let mut streams = core::mem::take(&mut self.history.streams);
-        streams.values_mut().for_each(|it| it.is_followed = self.follows(&it.record));
+        for it in streams.values_mut() {
+            it.is_followed = self.follows(&it.record);
+        }
         self.history.streams = streams;
     }
 

@@ -121,10 +121,14 @@ impl LoadMeter {
     pub(crate) fn note(&mut self, bytes: usize, is_in_message: bool, now: Instant) -> Load {
         let slot = now.as_nanos() / SLOT.as_nanos() as u64;
         for passed in self.last.max(slot.saturating_sub(SLOTS as u64)) + 1..=slot {
-            self.slot_mut(passed).for_each(|slot| *slot = 0);
+            for slot in self.slot_mut(passed) {
+                *slot = 0;
+            }
         }
         self.last = self.last.max(slot);
-        self.slot_mut(self.last).for_each(|slot| *slot += bytes as u64);
+        for slot in self.slot_mut(self.last) {
+            *slot += bytes as u64;
+        }
         let counted = self.slots.iter().sum::<u64>().saturating_sub(FREE_PACKETS * bytes as u64);
         let load = Load::of(counted.saturating_mul(WINDOWS)).more(1);
         if !is_in_message && (load > self.load || load.more(1) < self.load) {

@@ -94,7 +94,9 @@ impl Interest {
     /// per-stream rate ceiling.
     pub(crate) fn of(topics: impl Iterator<Item = (TopicId, Rating)>, ceiling: Load) -> Self {
         let (mut taken, patterns) = (Topics::Some(BTreeMap::new()), BTreeMap::new());
-        topics.for_each(|(topic, fraction)| taken.add(tag(topic), fraction));
+        for (topic, fraction) in topics {
+            taken.add(tag(topic), fraction);
+        }
         Self { topics: taken, patterns, ceiling }
     }
 
@@ -114,10 +116,16 @@ impl Interest {
                 SaidTopics::All => {
                     return Self { topics: Topics::All, ..Self::of([].into_iter(), Load::ANY) };
                 }
-                SaidTopics::Some(entries) => entries.for_each(|(tag, it)| topics.add(tag, it)),
+                SaidTopics::Some(entries) => {
+                    for (tag, it) in entries {
+                        topics.add(tag, it);
+                    }
+                }
                 SaidTopics::Many(filter, fraction) => topics.unite(filter, fraction),
             }
-            said.patterns.for_each(|(tag, fraction)| add(&mut all.patterns, tag, fraction));
+            for (tag, fraction) in said.patterns {
+                add(&mut all.patterns, tag, fraction);
+            }
             all.ceiling = all.ceiling.max(said.ceiling);
         }
         all
@@ -132,13 +140,17 @@ impl Interest {
         }
         let head = |kind| {
             let mut bytes = alloc::vec![kind, ceiling.0, patterns.len() as u8];
-            patterns.iter().for_each(|entry| put_entry(entry, &mut bytes));
+            for entry in patterns.iter() {
+                put_entry(entry, &mut bytes);
+            }
             bytes
         };
         let fits = |bytes: &Vec<u8>| Value::bytes(bytes).encoded_bytes() <= capacity.min(BYTES_MAX);
         if let Topics::Some(topics) = &topics {
             let mut bytes = head(LIST);
-            topics.iter().for_each(|entry| put_entry(entry, &mut bytes));
+            for entry in topics.iter() {
+                put_entry(entry, &mut bytes);
+            }
             if fits(&bytes) {
                 return Some(Value::bytes(&bytes));
             }
@@ -160,7 +172,9 @@ impl Topics {
             _ if fraction == Rating::NONE => (),
             Self::Some(topics) => add(topics, tag, fraction),
             Self::Many(filter, most) => {
-                bits(tag).for_each(|(byte, bit)| set(filter, byte, bit));
+                for (byte, bit) in bits(tag) {
+                    set(filter, byte, bit);
+                }
                 *most = fraction.max(*most);
             }
             Self::All => (),
@@ -170,7 +184,9 @@ impl Topics {
     fn unite(&mut self, other: &Filter, fraction: Rating) {
         *self = match core::mem::replace(self, Self::All).into_filter() {
             Some((mut filter, most)) => {
-                filter.iter_mut().zip(other).for_each(|(own, other)| *own |= other);
+                for (own, other) in filter.iter_mut().zip(other) {
+                    *own |= other;
+                }
                 Self::Many(filter, most.max(fraction))
             }
             None => Self::All,
@@ -185,7 +201,9 @@ impl Topics {
             Self::Many(filter, fraction) => Some((filter, fraction)),
             Self::Some(topics) => {
                 let mut many = Self::Many(Box::new([0; FILTER_BYTES]), Rating::NONE);
-                topics.into_iter().for_each(|(tag, fraction)| many.add(tag, fraction));
+                for (tag, fraction) in topics {
+                    many.add(tag, fraction);
+                }
                 many.into_filter()
             }
         }
@@ -347,7 +365,9 @@ fn bits(tag: Tag) -> impl Iterator<Item = (usize, u8)> {
 }
 
 fn set(filter: &mut Filter, byte: usize, bit: u8) {
-    filter.iter_mut().skip(byte).take(1).for_each(|byte| *byte |= bit);
+    for byte in filter.iter_mut().skip(byte).take(1) {
+        *byte |= bit;
+    }
 }
 
 /// Encodes a sampling fraction as its complement in millionths, so that a subscription to all
@@ -378,7 +398,9 @@ mod tests {
     fn row(interest: Interest) -> Row {
         let mut builder = RowBuilder::default();
         let value = interest.encode(usize::MAX);
-        value.into_iter().for_each(|value| builder.set(Name::new(TOPICS).unwrap(), value));
+        if let Some(value) = value {
+            builder.set(Name::new(TOPICS).unwrap(), value);
+        }
         builder.build()
     }
 

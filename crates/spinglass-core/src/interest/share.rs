@@ -260,7 +260,9 @@ mod tests {
     #[test]
     fn a_million_consecutive_sequence_numbers_cover_every_sampling_threshold() {
         let mut seen = alloc::vec![false; ONE as usize];
-        (7..7 + u64::from(ONE)).for_each(|number| seen[rank(number) as usize] = true);
+        for number in 7..7 + u64::from(ONE) {
+            seen[rank(number) as usize] = true;
+        }
         assert!(seen.iter().all(|seen| *seen));
     }
 

@@ -135,7 +135,9 @@ impl Directory {
         } else if self.met.len() >= self.records_max {
             let oldest = self.met.iter().min_by_key(|met| (met.last_seen, met.record.id()));
             let oldest = oldest.map(|met| met.record.id());
-            oldest.into_iter().for_each(|oldest| self.forget(oldest));
+            if let Some(oldest) = oldest {
+                self.forget(oldest);
+            }
             self.evicted += 1;
         } else {
             learned = Learned::New;
@@ -188,7 +190,9 @@ impl Directory {
     /// all peers for `None`.
     pub(super) fn forget_introductions(&mut self, address: Option<SocketAddr>) {
         let is_there = |met: &&mut Met| address.is_none_or(|it| it == met.record.address);
-        self.met.iter_mut().filter(is_there).for_each(|met| met.backoff.forget());
+        for met in self.met.iter_mut().filter(is_there) {
+            met.backoff.forget();
+        }
     }
 
     fn first_at(&self, address: SocketAddr) -> Option<usize> {

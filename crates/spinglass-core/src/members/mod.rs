@@ -196,7 +196,9 @@ impl Members {
         self.introductions.retain(|((to, id), _)| {
             !departed.contains(id) && to.is_none_or(|to| !addresses.contains(&to))
         });
-        departed.into_iter().for_each(|id| self.directory.forget(id));
+        for id in departed {
+            self.directory.forget(id);
+        }
     }
 
     /// The number of member records evicted because the directory was full.
@@ -437,19 +439,25 @@ impl Members {
 
     /// Marks a topic's name as no longer used by the application, so that it may be evicted.
     pub(crate) fn release_text(&mut self, topic: TopicId) {
-        self.texts.iter_mut().for_each(|texts| texts.release(topic.plain()));
+        for texts in self.texts.iter_mut() {
+            texts.release(topic.plain());
+        }
     }
 
     /// Lets a topic's cached name be evicted and drops its cached subscribers, after its last
     /// stream or its subscription has ended.
     pub(crate) fn on_topic_unused(&mut self, topic: TopicId) {
-        self.texts.iter_mut().for_each(|texts| texts.on_unused(topic));
+        for texts in self.texts.iter_mut() {
+            texts.on_unused(topic);
+        }
         self.view.forget_topic(topic);
     }
 
     /// Evicts the oldest unused topic names beyond the cache's limit.
     pub(crate) fn trim_texts(&mut self, is_used: impl Fn(TopicId) -> bool) {
-        self.texts.iter_mut().for_each(|texts| texts.trim(&is_used));
+        for texts in self.texts.iter_mut() {
+            texts.trim(&is_used);
+        }
     }
 
     pub(crate) fn text_count(&self) -> usize {
@@ -480,7 +488,9 @@ impl Members {
     }
 
     pub(crate) fn check_invariants(&self, config: &MembersConfig) {
-        self.texts.iter().for_each(|texts| texts.check_invariants());
+        for texts in self.texts.iter() {
+            texts.check_invariants();
+        }
         self.directory.check_invariants(config.records_max);
         assert!(self.introductions.len() <= INTRODUCTIONS_MAX);
     }

@@ -82,7 +82,9 @@ impl Texts {
 
     /// Marks a topic's name as no longer used by the application, and queues it for eviction.
     pub(super) fn release(&mut self, topic: TopicId) {
-        self.known.get_mut(&topic).into_iter().for_each(|known| known.is_own = false);
+        if let Some(known) = self.known.get_mut(&topic) {
+            known.is_own = false;
+        }
         self.cache(topic);
     }
 
@@ -191,8 +193,12 @@ mod tests {
     fn topic_names_that_fit_the_cache_stay_however_often_their_streams_end() {
         let (mut texts, topics) =
             (Texts::default(), (0..400_u64).map(|it| TopicId(it.to_be_bytes())));
-        topics.clone().for_each(|topic| _ = texts.learn(topic, "a"));
-        topics.cycle().take(4_000).for_each(|topic| texts.on_unused(topic));
+        for topic in topics.clone() {
+            texts.learn(topic, "a");
+        }
+        for topic in topics.cycle().take(4_000) {
+            texts.on_unused(topic);
+        }
         texts.trim(|_| false);
         assert_eq!(texts.len(), 400);
     }

@@ -447,7 +447,9 @@ mod tests {
                 assert!(
                     matches!(heap.subtrees(1, |_| 1)[..], [(_, all)] if all == members as u32 - 1)
                 );
-                (0..members).for_each(|member| copies[member] += heap.below(member).count());
+                for member in 0..members {
+                    copies[member] += heap.below(member).count();
+                }
             }
             assert!(copies.iter().all(|count| *count <= 2), "{copies:?}");
         }

@@ -535,7 +535,9 @@ impl Multicast {
             longest + 1 + if stream.awaited_until > 0 { longest } else { self.holding_rounds }
         };
         let streams = self.streams.all();
-        streams.for_each(|stream| stream.check_invariants(self.round, keep(stream)));
+        for stream in streams {
+            stream.check_invariants(self.round, keep(stream));
+        }
         let streams = self.streams.all();
         let held: usize =
             streams.map(|stream| stream.all_held().packets - stream.dropped().packets).sum();

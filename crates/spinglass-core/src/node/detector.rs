@@ -87,7 +87,9 @@ impl Node {
         let (agent, to) = (RowKey::of_hash(Hash(from.id.0)), from.address);
         let cx = &mut detector_cx!(self, now, Some(from));
         self.detector.on_sign_of(agent, to, cx);
-        inventory.into_iter().for_each(|inventory| self.detector.on_inventory(to, inventory, cx));
+        if let Some(inventory) = inventory {
+            self.detector.on_inventory(to, inventory, cx);
+        }
     }
 
     fn has_detector(&self) -> bool {

@@ -173,7 +173,9 @@ impl Node {
         let limit = if self.reply_port.is_some() { 0 } else { self.introduced_bytes_max() };
         let request = needs_request.then(|| self.attach_ack_request(to, limit, now, &mut frame));
         self.outbox.add(Route::to(to), Content::Frames { bytes: frame, asks: false });
-        request.flatten().into_iter().for_each(|request| self.outbox.add(Route::to(to), request));
+        if let Some(request) = request.flatten() {
+            self.outbox.add(Route::to(to), request);
+        }
     }
 
     /// The next direct datagram that has arrived. Recordings leave this call out.

@@ -290,7 +290,9 @@ impl Node {
     }
 
     pub(super) fn note_directives_changed(&mut self) {
-        self.directives.iter_mut().for_each(|directives| directives.revision += 1);
+        for directives in self.directives.iter_mut() {
+            directives.revision += 1;
+        }
     }
 
     fn heed_rekey(&mut self, directive: (u32, Hash), from: Option<MemberId>) {
@@ -299,7 +301,9 @@ impl Node {
         if directives.epochs.on_directive(directive, agents, &mut self.link, &mut *self.crypto) {
             let to = from.and_then(|from| self.members.address_of(from));
             let to = to.or_else(|| self.choose_partner());
-            to.into_iter().for_each(|to| self.ask_for_key(to));
+            if let Some(to) = to {
+                self.ask_for_key(to);
+            }
         }
     }
 
@@ -307,7 +311,9 @@ impl Node {
     /// without which no other member would accept their directives.
     pub(super) fn maintain_directives(&mut self, now: Now) {
         let Some(trust) = &mut self.trust else { return };
-        self.table.directives().for_each(|row| trust.touch(row.member()));
+        for row in self.table.directives() {
+            trust.touch(row.member());
+        }
         if self.table.directives().any(|row| row.lapses_ms().is_some()) {
             self.heed_standing(now);
         }
@@ -351,7 +357,9 @@ impl Node {
         };
         let rules = bytes.and_then(|bytes| Policy::parse(&bytes).ok());
         let trust = self.trust.iter_mut();
-        trust.for_each(|trust| trust.impose(rules.clone(), &mut *self.crypto));
+        for trust in trust {
+            trust.impose(rules.clone(), &mut *self.crypto);
+        }
     }
 
     /// Forgets the keys and rows of members that are ignored from now on.
@@ -495,10 +503,14 @@ impl Node {
         let (is_wanting, behind) = (directives.epochs.is_wanting(), directives.behind.take());
         if has_moved || directives.next_rotation.is_none() {
             let next = self.draw_rotation(now);
-            self.directives.iter_mut().for_each(|directives| directives.next_rotation = next);
+            for directives in self.directives.iter_mut() {
+                directives.next_rotation = next;
+            }
         }
         let partner = if is_wanting { self.choose_partner() } else { None };
-        partner.into_iter().chain(behind).for_each(|to| self.ask_for_key(to));
+        for to in partner.into_iter().chain(behind) {
+            self.ask_for_key(to);
+        }
         self.handshake_if_due(behind);
     }
 
@@ -519,7 +531,9 @@ impl Node {
         let due = self.directives.as_ref().and_then(|directives| directives.next_rotation);
         if due.is_some_and(|due| due <= now.monotonic) {
             let next = self.draw_rotation(now.monotonic);
-            self.directives.iter_mut().for_each(|directives| directives.next_rotation = next);
+            for directives in self.directives.iter_mut() {
+                directives.next_rotation = next;
+            }
             // A member without the right leaves it to others.
             let _ = self.rotate(now);
         }
@@ -530,7 +544,9 @@ impl Node {
     /// Starts to fetch the body of a new directive, first from the member that has sent the row.
     fn fetch_body(&mut self, body: ObjectName, from: Option<MemberId>, now: Now) {
         // The row may replace one with the same body, and must be judged anew.
-        self.directives.iter_mut().for_each(|own| own.objects_heeded.retain(|it| *it != body));
+        for own in self.directives.iter_mut() {
+            own.objects_heeded.retain(|it| *it != body);
+        }
         self.maintain_objects(now);
         if let Some(holder) = from.and_then(|from| self.members.address_of(from)) {
             self.seek_object_at(body, holder, now.monotonic);

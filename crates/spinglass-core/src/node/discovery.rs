@@ -23,7 +23,9 @@ impl Node {
         self.input(now, |node| {
             let own = node.identity.address;
             let others = seeds.iter().filter(|seed| **seed != own);
-            others.for_each(|seed| node.table.add_seed(*seed));
+            for seed in others {
+                node.table.add_seed(*seed);
+            }
         });
     }
 

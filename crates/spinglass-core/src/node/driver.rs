@@ -45,7 +45,9 @@ pub trait Host {
 
     /// Hands several messages to the application.
     fn deliver_batch(&mut self, batch: MessageBatch) {
-        batch.for_each(|message| self.deliver(Event::Message(message)));
+        for message in batch {
+            self.deliver(Event::Message(message));
+        }
     }
 
     /// Called when a topic matches a wildcard subscription, before its first message: see

@@ -83,7 +83,9 @@ mod tests {
         let mut limiter = ForgeryLimiter::new(Prng::new(1));
         let admitted =
             |limiter: &mut ForgeryLimiter, at| (0..10_000).filter(|_| limiter.admits(at)).count();
-        (0..FAILURES_MAX).for_each(|_| limiter.note(address(1), Reject::Forged));
+        for _ in 0..FAILURES_MAX {
+            limiter.note(address(1), Reject::Forged);
+        }
         let few = admitted(&mut limiter, address(1));
         assert!((50..400).contains(&few), "{few} of 10,000");
         assert_eq!(admitted(&mut limiter, address(2)), 10_000);

@@ -22,7 +22,9 @@ impl Node {
     pub fn topic(&mut self, text: &str) -> TopicId {
         let topic = TopicId::of_text(text, &mut *self.crypto);
         if self.members.name_text(topic, text) {
-            self.trust.iter_mut().for_each(|trust| trust.on_text());
+            for trust in self.trust.iter_mut() {
+                trust.on_text();
+            }
         }
         topic
     }
@@ -242,8 +244,12 @@ impl Node {
         self.table.check_invariants();
         self.queries.check_invariants();
         self.objects.check_invariants();
-        self.trust.iter().for_each(|trust| trust.check_invariants());
-        self.directives.iter().for_each(|directives| directives.epochs.check_invariants());
+        for trust in self.trust.iter() {
+            trust.check_invariants();
+        }
+        for directives in self.directives.iter() {
+            directives.epochs.check_invariants();
+        }
         self.equivocators.check_invariants();
         self.members.check_invariants(&self.config.get().members);
     }

@@ -26,7 +26,9 @@ impl Node {
     /// Records that a datagram was decrypted, which shows that this member shares a key with
     /// others.
     pub(super) fn on_opened(&mut self) {
-        self.directives.iter_mut().for_each(|directives| directives.handshake.on_received());
+        for directives in self.directives.iter_mut() {
+            directives.handshake.on_received();
+        }
     }
 
     pub(super) fn on_strange(&mut self, from: SocketAddr, datagram: &[u8], now: Now) {
@@ -76,7 +78,9 @@ impl Node {
             None if directives.handshake.is_probe_due() => self.choose_absent_seed(),
             None => None,
         };
-        to.into_iter().for_each(|to| self.start_handshake(to, false));
+        if let Some(to) = to {
+            self.start_handshake(to, false);
+        }
     }
 
     fn start_handshake(&mut self, to: SocketAddr, in_turn: bool) {

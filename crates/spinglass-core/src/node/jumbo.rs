@@ -23,7 +23,9 @@ impl Node {
                     .later(from.address, Content::Mtu(MtuFrame::Ack(round)));
             }
             MtuFrame::Ack(round) => {
-                self.jumbo.iter_mut().for_each(|paths| paths.on_ack(from.address, round));
+                for paths in self.jumbo.iter_mut() {
+                    paths.on_ack(from.address, round);
+                }
             }
         }
     }

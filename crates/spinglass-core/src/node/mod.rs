@@ -736,13 +736,17 @@ impl Node {
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
         self.on_transport_round(now);
-        self.jumbo.iter_mut().for_each(|paths| paths.on_round(round));
+        for paths in self.jumbo.iter_mut() {
+            paths.on_round(round);
+        }
         self.forgery_limiter.on_round();
         if self.link.is_spent_at(self.config.get().link.datagram_bytes) {
             self.link.renew(&mut *self.crypto);
             self.renew_record();
         }
-        self.trust.iter_mut().for_each(|trust| trust.on_round(round));
+        for trust in self.trust.iter_mut() {
+            trust.on_round(round);
+        }
         self.on_epoch_round(round, now);
         self.equivocators.on_round();
         self.pass_proofs_on();

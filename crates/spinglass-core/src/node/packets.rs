@@ -38,7 +38,9 @@ impl Node {
         };
         let bytes = cost(fragment.len());
         self.stats.packet_bytes_received += bytes;
-        self.path_table.windows_mut().into_iter().for_each(|it| it.on_received(from, bytes));
+        if let Some(it) = self.path_table.windows_mut() {
+            it.on_received(from, bytes);
+        }
         let hop = Hop { via: Via::Spread, role: fragment.role, from, source };
         match self.multicast.on_fragment(&hop, &fragment, &mut *self.crypto) {
             Ok(None) => (),

@@ -28,7 +28,9 @@ impl Node {
                 node.renew_record();
                 node.table.set_address(address);
                 // Others may have moved as well, and then the table has no address that works.
-                node.paths.responder.iter().for_each(|responder| node.table.meet(**responder));
+                for responder in node.paths.responder.iter() {
+                    node.table.meet(**responder);
+                }
                 node.detector.on_moved();
             }
         });

@@ -81,7 +81,9 @@ impl Node {
 
     fn set_query_timer(&mut self) {
         let due = self.queries.next_due(&self.path_table);
-        due.into_iter().for_each(|due| self.timers.set_earlier(Timer::Query, due));
+        if let Some(due) = due {
+            self.timers.set_earlier(Timer::Query, due);
+        }
     }
 }
 

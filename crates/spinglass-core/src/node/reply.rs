@@ -97,7 +97,9 @@ impl Node {
         }
         whom.sort_unstable();
         whom.dedup();
-        whom.into_iter().for_each(|to| cx.outbox.later(to, Content::ReplyPort));
+        for to in whom {
+            cx.outbox.later(to, Content::ReplyPort);
+        }
     }
 
     /// Appends a frame with this member's reply port, if it has one and the message expects an

@@ -34,7 +34,9 @@ struct List {
 impl Lists {
     /// Notes that the row `name` has a list that is worth less than the one held.
     pub(super) fn on_replaced(&mut self, name: &str) {
-        self.newest.get_mut(name).into_iter().for_each(|list| list.is_replaced = true);
+        if let Some(list) = self.newest.get_mut(name) {
+            list.is_replaced = true;
+        }
     }
 }
 

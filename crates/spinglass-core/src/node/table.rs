@@ -164,7 +164,9 @@ impl Node {
         let passed = now.since(first).as_nanos() / interval.as_nanos().max(1);
         let next = u32::try_from(passed).unwrap_or(u32::MAX).saturating_add(1);
         let next = if now < first { first } else { first + interval * next };
-        self.path_table.windows_mut().into_iter().for_each(|it| it.drop_table_gossip());
+        if let Some(it) = self.path_table.windows_mut() {
+            it.drop_table_gossip();
+        }
         let lost = self.detector.lost(self.config.get().table.silent_rounds, &self.table);
         if self.detector.has_suspects() {
             self.table.reset_timer();

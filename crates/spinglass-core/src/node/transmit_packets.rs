@@ -244,7 +244,9 @@ impl Node {
             return (None, nothing);
         }
         aim(&mut to, port);
-        unintroduced.iter_mut().for_each(|unintroduced| aim(unintroduced, port));
+        for unintroduced in unintroduced.iter_mut() {
+            aim(unintroduced, port);
+        }
         let mut is_stranger = port.is_some_and(|port| !port.has_met);
         if batch.is_forwarded {
             is_stranger |= self.aim_packets(&mut to, now);
@@ -445,6 +447,8 @@ fn queued(
 /// Directs packets to the port at which their destinations want them.
 fn aim(to: &mut Destinations, port: Option<ReplyPort>) {
     if let (Some(port), Destinations::Members(members)) = (port, to) {
-        members.iter_mut().for_each(|member| member.set_port(port.port.get()));
+        for member in members.iter_mut() {
+            member.set_port(port.port.get());
+        }
     }
 }

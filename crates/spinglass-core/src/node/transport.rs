@@ -215,9 +215,9 @@ impl Node {
     pub(super) fn count_received(&mut self, candidates: &[Candidate<'_>]) {
         let Some(windows) = self.path_table.windows_mut() else { return };
         for run in candidates.chunk_by(|a, b| a.hop.from == b.hop.from) {
-            run.first()
-                .into_iter()
-                .for_each(|it| windows.on_received(it.hop.from, total_cost(run.iter())));
+            if let Some(it) = run.first() {
+                windows.on_received(it.hop.from, total_cost(run.iter()));
+            }
         }
     }
 }

@@ -52,7 +52,9 @@ impl Node {
         if is_missing && record.certificate.is_some() {
             let id = record.id();
             let of = if from == id { Some(record.address) } else { self.members.address_of(from) };
-            of.into_iter().for_each(|of| trust.want(of, id));
+            if let Some(of) = of {
+                trust.want(of, id);
+            }
         }
         checked
     }

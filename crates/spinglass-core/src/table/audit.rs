@@ -100,7 +100,9 @@ impl Table {
             if audit.changes != changes {
                 (audit.changes, audit.since) = (changes, self.round);
                 audit.agreed.clear();
-                audit.disputes.iter_mut().for_each(|disputes| disputes.differed.clear());
+                for disputes in audit.disputes.iter_mut() {
+                    disputes.differed.clear();
+                }
                 continue;
             }
             let since = audit.since;
@@ -172,7 +174,9 @@ impl Table {
 impl Disputes {
     fn count(&mut self, issuer: MemberId, is_contradicted: bool) -> (u32, u32) {
         if is_contradicted {
-            self.differed.iter_mut().for_each(|(_, _, undisputed)| *undisputed = 0);
+            for (_, _, undisputed) in self.differed.iter_mut() {
+                *undisputed = 0;
+            }
         }
         let fresh = u32::from(!is_contradicted);
         let held = self.differed.iter_mut().find(|(it, ..)| *it == issuer);

@@ -60,7 +60,9 @@ mod tests {
     /// Returns the mean gossip fan-out at the loss rate `lost_ppm`, if it is four without loss.
     fn average(lost_ppm: u32) -> f64 {
         let (mut effort, mut rng) = (Effort::new(), Prng::new(1));
-        (0..200).for_each(|_| effort.note(lost_ppm));
+        for _ in 0..200 {
+            effort.note(lost_ppm);
+        }
         let sum: usize = (0..1000).map(|_| effort.of(4, &mut rng)).sum();
         sum as f64 / 1000.0
     }

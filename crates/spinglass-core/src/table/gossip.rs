@@ -469,7 +469,9 @@ impl Table {
         }
         cx.stats.signatures_checked += 1;
         let row = Arc::new(row.verify(key, cx.crypto).ok_or(Reject::Forged)?);
-        self.pool.iter_mut().for_each(|pool| pool.add(&row));
+        for pool in self.pool.iter_mut() {
+            pool.add(&row);
+        }
         Ok(row)
     }
 

@@ -223,9 +223,13 @@ mod tests {
             let mut mutated = bytes.clone();
             mutated.resize(rng.index(bytes.len() + 20), 0);
             let at = rng.index(mutated.len());
-            mutated.get_mut(at).into_iter().for_each(|byte| *byte = rng.next_u64() as u8);
+            if let Some(byte) = mutated.get_mut(at) {
+                *byte = rng.next_u64() as u8;
+            }
             let mut again = Vec::new();
-            Page::parse(&mutated).iter().for_each(|page| page.encode(&mut again));
+            for page in Page::parse(&mutated).iter() {
+                page.encode(&mut again);
+            }
             assert!(again.is_empty() || again == mutated);
         }
     }

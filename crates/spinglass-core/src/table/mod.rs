@@ -398,8 +398,12 @@ impl Table {
             return Err(SetError::Reserved(name.clone()));
         }
         let mut builder = RowBuilder::default();
-        self.attributes.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
-        attributes.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
+        for (name, value) in self.attributes.iter() {
+            builder.set(name.clone(), value.clone());
+        }
+        for (name, value) in attributes.iter() {
+            builder.set(name.clone(), value.clone());
+        }
         let attributes = builder.build();
         let got = self.own_attributes_but_topics(&attributes).encoded_bytes();
         if got > ATTRIBUTE_BYTES_MAX {
@@ -606,14 +610,18 @@ impl Table {
             return row;
         };
         let mut builder = RowBuilder::default();
-        row.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
+        for (name, value) in row.iter() {
+            builder.set(name.clone(), value.clone());
+        }
         builder.set(topics, with_features(encoded, self.has_history, capacity));
         builder.build()
     }
 
     fn own_attributes_but_topics(&self, set: &Row) -> Row {
         let mut builder = RowBuilder::default();
-        set.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
+        for (name, value) in set.iter() {
+            builder.set(name.clone(), value.clone());
+        }
         let reserved = |name| Name::new(name).expect("the name is valid");
         builder.set(name_id(), Value::text(&self.name));
         let address = Value::text(&alloc::format!("{}", self.address));

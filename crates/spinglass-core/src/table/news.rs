@@ -116,6 +116,8 @@ impl Table {
     /// Marks all changed rows as already forwarded, so that none is pushed to peers.
     pub(super) fn forget_news(&mut self) {
         (self.has_news, self.has_new_interest) = (false, false);
-        self.levels.iter_mut().for_each(|level| level.take_news().for_each(drop));
+        for level in self.levels.iter_mut() {
+            for _ in level.take_news() {}
+        }
     }
 }

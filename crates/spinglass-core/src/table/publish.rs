@@ -387,7 +387,9 @@ impl Table {
         cx.stats.signatures_made += 1;
         cx.stats.rows_issued += 1;
         let Some(row) = draft.sign(cx.crypto).map(Arc::new) else { return false };
-        self.pool.iter_mut().for_each(|pool| pool.add(&row));
+        for pool in self.pool.iter_mut() {
+            pool.add(&row);
+        }
         !matches!(self.merge(&row), Merged::Old | Merged::Full)
     }
 

@@ -174,7 +174,9 @@ impl Table {
     /// Advances the table's revision for dropped rows, and records the resulting member departures.
     pub(super) fn note_gone(&mut self, dropped: &[Line]) {
         self.revision += dropped.len() as u64;
-        dropped.iter().for_each(|line| self.note_change(Some(&line.row), None));
+        for line in dropped.iter() {
+            self.note_change(Some(&line.row), None);
+        }
         let rows = dropped.iter().map(|line| &line.row);
         let left = rows.filter(|row| row.kind() == Kind::Agent && row.is_removed());
         self.departed.extend(left.map(|row| (row.member(), row.version().incarnation)));

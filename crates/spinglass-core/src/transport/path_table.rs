@@ -249,7 +249,9 @@ impl PathTable {
     /// congestion window as local.
     pub(crate) fn find_local(&mut self, to: SocketAddr) -> bool {
         let is_local = self.is_local(to);
-        self.windows_mut().filter(|_| is_local).into_iter().for_each(|it| it.set_local(to));
+        if let Some(it) = self.windows_mut().filter(|_| is_local) {
+            it.set_local(to);
+        }
         is_local
     }
 
@@ -371,7 +373,9 @@ impl PathTable {
         }
         let record = paths.record(from);
         record.add(sent, now);
-        (0..lost).for_each(|_| record.count_probe(true));
+        for _ in 0..lost {
+            record.count_probe(true);
+        }
         record.count_probe(false);
         let is_open = record.samples < SETTLED_SAMPLES || record.outlier.is_some() && !had_outlier;
         record.is_measured &= is_open;
@@ -573,11 +577,15 @@ mod tests {
     #[test]
     fn the_expected_rtt_of_an_unmeasured_path_is_a_high_percentile_of_measured_ones() {
         let mut member = Member::new();
-        (1..=8).chain(1..=8).for_each(|port| _ = member.repair(port, MS(u64::from(port) * 10)));
+        for port in (1..=8).chain(1..=8) {
+            member.repair(port, MS(u64::from(port) * 10));
+        }
         assert_eq!(member.table.expected(address(99)), Duration::ZERO, "before the first round");
         member.table.on_round(true, false, member.now);
         assert_eq!((member.table.expected(address(99)), member.table.longest()), (MS(70), MS(80)));
-        (100..2_000).for_each(|port| _ = member.repair(port, MS(5)));
+        for port in 100..2_000 {
+            member.repair(port, MS(5));
+        }
         assert_eq!(member.table.0.unwrap().records.len(), RECORDS_MAX);
     }
 

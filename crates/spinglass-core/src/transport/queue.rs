@@ -351,10 +351,16 @@ mod tests {
     #[test]
     fn the_send_queue_serves_resends_first_then_alternates_repairs_and_new_packets() {
         let mut queue = FairQueue::default();
-        (10..13).for_each(|it| _ = push(&mut queue, PacketKind::Spread, it, S));
-        (5..7).for_each(|it| _ = queue.resend(StreamId::default(), packet(it, S), Instant::START));
+        for it in 10..13 {
+            push(&mut queue, PacketKind::Spread, it, S);
+        }
+        for it in 5..7 {
+            queue.resend(StreamId::default(), packet(it, S), Instant::START);
+        }
         // The last two wait already.
-        [0, 1, 5, 10].into_iter().for_each(|it| _ = push(&mut queue, PacketKind::Repair, it, S));
+        for it in [0, 1, 5, 10] {
+            push(&mut queue, PacketKind::Repair, it, S);
+        }
         let order: Vec<u64> = core::iter::from_fn(|| Some(pop(&mut queue)?.sequence)).collect();
         assert_eq!(order, [5, 6, 0, 10, 1, 11, 12]);
     }

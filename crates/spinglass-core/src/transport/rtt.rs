@@ -119,7 +119,9 @@ mod tests {
         assert_eq!((rtt.smoothed(), rtt.timeout()), (MS(80), MS(240)));
         rtt.update(MS(160));
         assert_eq!((rtt.min(), rtt.smoothed(), rtt.timeout()), (MS(80), MS(90), MS(290)));
-        (0..100).for_each(|_| rtt.update(MS(40)));
+        for _ in 0..100 {
+            rtt.update(MS(40));
+        }
         assert_eq!((rtt.min(), rtt.smoothed(), rtt.timeout()), (MS(40), MS(40), MS(41)));
     }
 }

@@ -63,7 +63,9 @@ impl Member {
     ) -> usize {
         self.now = self.now + ROUND;
         let Self { windows, now, .. } = self;
-        self.answers.drain(..).for_each(|(from, it)| _ = windows.on_ack(from, it, *now));
+        for (from, it) in self.answers.drain(..) {
+            windows.on_ack(from, it, *now);
+        }
         windows.on_round(*now);
         // With their bytes, and the numbers of their requests.
         let mut sent = Vec::new();
@@ -245,7 +247,9 @@ fn the_gossip_queue_is_bounded_and_sends_table_digests_and_small_requests_first(
 #[test]
 fn the_queue_of_point_to_point_datagrams_is_bounded_and_counts_its_drops() {
     let (mut windows, to) = (Windows::new(DATAGRAM), address(1));
-    (0..2_000).for_each(|_| windows.enqueue_direct(to, Unicast::Pieces, Instant::START));
+    for _ in 0..2_000 {
+        windows.enqueue_direct(to, Unicast::Pieces, Instant::START);
+    }
     let waiting = core::iter::from_fn(|| windows.pop_direct(to)).count();
     assert_eq!((waiting, windows.take_dropped()), (1_024, 2_000 - 1_024));
 }

@@ -113,7 +113,9 @@ impl Unconfirmed {
             }
         }
         let runs = list.iter().map(|listed| listed.run).collect();
-        self.lists.extend((!list.is_empty()).then_some((number, list)));
+        if !list.is_empty() {
+            self.lists.push_back((number, list));
+        }
         runs
     }
 
@@ -136,7 +138,9 @@ impl Unconfirmed {
             && let Some((_, list)) = self.lists.pop_front()
         {
             for Listed { run, packets } in list {
-                packets.into_iter().for_each(|packet| self.push(run.stream, packet));
+                for packet in packets {
+                    self.push(run.stream, packet);
+                }
             }
         }
     }
@@ -177,7 +181,9 @@ mod tests {
                 for _ in 0..if number < 10 { rng.index(100) } else { 0 } {
                     let topic = rng.index(next.len());
                     let packet = (push(&mut unconfirmed, topic, next[topic]), next[topic]);
-                    lost.extend((rng.index(5) == 0).then_some(packet));
+                    if rng.index(5) == 0 {
+                        lost.insert(packet);
+                    }
                     next[topic] += 1;
                 }
                 let mask = |run: Run| -> u64 {

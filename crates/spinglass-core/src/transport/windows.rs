@@ -197,7 +197,9 @@ impl Windows {
     /// Drops queued membership table gossip, so that it does not add to the traffic of the table's
     /// next round.
     pub(crate) fn drop_table_gossip(&mut self) {
-        self.windows.values_mut().for_each(|window| window.gossip.drop_table());
+        for window in self.windows.values_mut() {
+            window.gossip.drop_table();
+        }
     }
 
     /// Charges sent gossip to the path's congestion state, if it has any. Returns whether to attach
@@ -245,7 +247,9 @@ impl Windows {
     pub(crate) fn on_sent(&mut self, to: SocketAddr, sent: Sent, now: Instant) -> bool {
         let window = self.window(to, now);
         let (is_due, is_far_ahead) = (window.on_sent(sent, now), window.is_far_ahead());
-        self.busy.extend(is_far_ahead.then_some(to));
+        if is_far_ahead {
+            self.busy.insert(to);
+        }
         is_due
     }
 
@@ -374,7 +378,9 @@ impl Windows {
     pub(crate) fn resend(&mut self, to: SocketAddr, number: u64, missing: &[u64], now: Instant) {
         let Some(window) = self.windows.get_mut(&to) else { return };
         self.dropped += window.resend(number, missing, now);
-        self.busy.extend(window.has_waiting_data().then_some(to));
+        if window.has_waiting_data() {
+            self.busy.insert(to);
+        }
     }
 
     pub(crate) fn poll(&mut self, now: Instant) -> Due {
@@ -439,7 +445,9 @@ impl Windows {
         window.set_socket_delay(self.socket_delay.at_most(now));
         let (sample, dropped) = window.on_ack(answer, &mut self.common, now)?;
         self.dropped += dropped;
-        self.busy.extend((!window.is_clear(now)).then_some(from));
+        if !window.is_clear(now) {
+            self.busy.insert(from);
+        }
         Some(sample.sent_at)
     }
 
@@ -611,7 +619,9 @@ mod tests {
     #[test]
     fn delayed_acks_on_several_paths_imply_queueing_on_every_path() {
         let mut windows = Windows::new(1200);
-        (0..4).for_each(|port| exchange(&mut windows, port, [0, 1], false));
+        for port in 0..4 {
+            exchange(&mut windows, port, [0, 1], false);
+        }
         for (port, is_shared) in [(1, false), (2, false), (3, true)] {
             exchange(&mut windows, port, [1, 31], false);
             assert_eq!(windows.meets_queue(address(0), at(31)), is_shared);

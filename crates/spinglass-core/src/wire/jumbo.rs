@@ -137,7 +137,9 @@ mod tests {
         for frame in [MtuFrame::Probe(7), MtuFrame::Ack(7)].repeat(1000) {
             let (mut bytes, mut again) = (Vec::new(), Vec::new());
             frame.encode(&mut bytes);
-            bytes.iter_mut().skip(rng.index(12)).take(1).for_each(|it| *it = rng.index(64) as u8);
+            for it in bytes.iter_mut().skip(rng.index(12)).take(1) {
+                *it = rng.index(64) as u8;
+            }
             if let Some(Ok(Frame::Mtu(parsed))) = Frame::next(&mut Reader::new(&bytes)) {
                 parsed.encode(&mut again);
                 assert_eq!(again, bytes);

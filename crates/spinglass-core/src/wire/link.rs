@@ -93,7 +93,9 @@ impl Boot {
         // On the stack, since a flooded member does this for each datagram.
         let (mut input, generation) = ([0; 36], self.generation.to_le_bytes());
         let parts = [&self.sender.0[..], &self.salt.0, &generation];
-        input.iter_mut().zip(parts.into_iter().flatten()).for_each(|(to, from)| *to = *from);
+        for (to, from) in input.iter_mut().zip(parts.into_iter().flatten()) {
+            *to = *from;
+        }
         let [a, b, c, d, e, f, g, h, ..] = crypto.hash(Domain::Boot, &input).0;
         BootName([a, b, c, d, e, f, g, h])
     }

@@ -75,7 +75,9 @@ impl Route {
     /// destination.
     pub(crate) fn transmit(&self, bytes: usize) -> Transmit {
         let to = self.to.map_or(Destinations::Multicast, |mut to| {
-            self.port.iter().for_each(|port| to.set_port(port.port.get()));
+            for port in self.port.iter() {
+                to.set_port(port.port.get());
+            }
             Destinations::Members(alloc::vec![to])
         });
         Transmit { to, segment_bytes: bytes }
@@ -148,7 +150,9 @@ impl Content {
     /// Encodes `frames` now, rather than at send time. `asks` means that they expect a reply.
     pub(crate) fn of(frames: &[Frame<'_>], asks: bool) -> Self {
         let mut bytes = Vec::with_capacity(FRAMES_BYTES);
-        frames.iter().for_each(|frame| frame.encode(&mut bytes));
+        for frame in frames.iter() {
+            frame.encode(&mut bytes);
+        }
         Self::Frames { bytes, asks }
     }
 

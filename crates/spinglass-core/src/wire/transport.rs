@@ -209,7 +209,9 @@ fn parse_list<'a, T>(
 fn put_list<T>(items: &[T], put: impl Fn(&T, &mut Vec<u8>), buffer: &mut Vec<u8>) {
     if !items.is_empty() {
         buffer.put_u8(items.len() as u8);
-        items.iter().for_each(|item| put(item, buffer));
+        for item in items.iter() {
+            put(item, buffer);
+        }
     }
 }
 
@@ -225,8 +227,12 @@ mod tests {
             body in prop::collection::vec(0_u8..2, 0..100),
         ) {
             let (mut request, mut ack) = (Vec::new(), Vec::new());
-            AckRequest::parse(&body).iter().for_each(|it| it.encode(&mut request));
-            Ack::parse(&body).iter().for_each(|it| it.encode(&mut ack));
+            if let Ok(parsed) = AckRequest::parse(&body) {
+                parsed.encode(&mut request);
+            }
+            if let Ok(parsed) = Ack::parse(&body) {
+                parsed.encode(&mut ack);
+            }
             prop_assert!(body.starts_with(&request) && body.starts_with(&ack));
             let length = match (body.len(), body.get(42)) {
                 (8, _) => 8,

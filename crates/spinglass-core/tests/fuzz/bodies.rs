@@ -233,7 +233,9 @@ pub fn messages(bytes: &[u8]) {
     assert!(got.iter().map(|draft| draft.bytes() + 1).sum::<usize>() <= given);
     // Framed again, in packets of another size, the messages are the same.
     let mut framer = Framer::default();
-    got.iter().for_each(|draft| framer.push(draft.clone(), Instant::START));
+    for draft in got.iter() {
+        framer.push(draft.clone(), Instant::START);
+    }
     let (mut assembler, mut again) = (Assembler::at_start(), Vec::new());
     for sequence in (0..).map(Sequence) {
         let mut content = Vec::new();

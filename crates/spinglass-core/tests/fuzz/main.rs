@@ -131,6 +131,8 @@ fn random_bytes_cause_no_parser_panic() {
     let mut rng = Prng::new(11);
     for _ in 0..MUTATIONS {
         let bytes: Vec<u8> = (0..rng.index(200)).map(|_| rng.next_u64() as u8).collect();
-        TARGETS.iter().filter(|(name, ..)| *name != "member").for_each(|(_, body, _)| body(&bytes));
+        for (_, body, _) in TARGETS.iter().filter(|(name, ..)| *name != "member") {
+            body(&bytes);
+        }
     }
 }

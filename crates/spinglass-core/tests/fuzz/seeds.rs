@@ -291,9 +291,9 @@ fn all_frames() -> Vec<u8> {
         Frame::KeyGive(KeyGive { epoch: 258, sealed }).encode(buffer);
         table_frames(buffer);
         detector_frames(buffer);
-        about_questions()
-            .iter()
-            .for_each(|(_, message)| Frame::Query(message.clone()).encode(buffer));
+        for (_, message) in about_questions().iter() {
+            Frame::Query(message.clone()).encode(buffer);
+        }
         object_frames(buffer);
         let (mark, strains) = (7, 1);
         Frame::PaceAsk(PaceAsk { mark, rate: 1 << 10, wants_more: true }).encode(buffer);
@@ -566,7 +566,9 @@ pub(crate) fn seeds() -> Vec<Seed> {
     assert_eq!(long.len(), 64);
     let mut recording = Vec::new();
     let all = entries().into_iter().chain(table_entries());
-    all.for_each(|entry| entry.encode(&mut recording));
+    for entry in all {
+        entry.encode(&mut recording);
+    }
     let questions = about_questions().into_iter();
     let questions = questions.map(|(name, about)| ("question", name, about_bytes(&about)));
     let reports = reports().into_iter();

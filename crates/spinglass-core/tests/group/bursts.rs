@@ -39,7 +39,9 @@ impl Stream {
     /// Publishes `times` bursts, 20 ms apart, each of `messages` 1 KB messages.
     pub(super) fn bursts(&mut self, times: usize, messages: usize) {
         for _ in 0..times {
-            (0..messages).for_each(|_| self.publish(1024));
+            for _ in 0..messages {
+                self.publish(1024);
+            }
             self.group.run(20 * MS);
         }
     }
@@ -86,7 +88,9 @@ fn receiving_packets_in_batches_delivers_the_same_events_as_one_at_a_time() {
             stream.group.loss_ppm = [0, 10_000, 100_000][rng.index(3)];
             for _ in 0..30 {
                 let most = [10, 300, 3000, 9000][rng.index(4)];
-                (0..rng.index(40)).for_each(|_| stream.publish(rng.index(most)));
+                for _ in 0..rng.index(40) {
+                    stream.publish(rng.index(most));
+                }
                 for _ in 0..10 {
                     // Datagrams overtake others, and some come twice.
                     let flying = &mut stream.group.flying;
@@ -216,7 +220,9 @@ fn a_stream_that_has_filled_the_buffers_makes_room_for_a_new_one() {
         for _ in 0..times {
             for (sender, count) in messages.into_iter().enumerate() {
                 let (now, driver) = (group.now(), &mut group.nodes[sender].0);
-                (0..count).for_each(|_| driver.publish(now, topic, vec![0; 1024].into()).unwrap());
+                for _ in 0..count {
+                    driver.publish(now, topic, vec![0; 1024].into()).unwrap();
+                }
             }
             group.run(20 * MS);
         }

@@ -54,7 +54,9 @@ fn loss_free_paths_carry_one_authentication_proof_per_packet_batch_on_every_hop(
         let mut stream = Stream::clean(12, batch);
         let bytes = stream.bytes_per_message();
         assert!(bytes.iter().all(|it| (1024..1170).contains(it)), "{bytes:?}");
-        (1..12).for_each(|index| stream.assert_complete(index));
+        for index in 1..12 {
+            stream.assert_complete(index);
+        }
     }
 }
 
@@ -110,7 +112,9 @@ fn after_a_lost_fragment_packets_are_authenticated_individually_until_loss_stops
     for lost in [1, 10] {
         let mut stream = Stream::clean(2, 64);
         let fragments = stream.send_run();
-        fragments.iter().rev().take(lost).for_each(|at| drop(stream.group.flying.remove(*at)));
+        for at in fragments.iter().rev().take(lost) {
+            drop(stream.group.flying.remove(*at));
+        }
         stream.bursts(6, 64);
         assert!(stream.bytes_per_message()[0] > 1300, "{lost} lost");
         stream.group.run(10_000 * MS);

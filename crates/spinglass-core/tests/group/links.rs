@@ -24,7 +24,9 @@ impl Eager {
             self.sent += 1;
         }
         self.group.step();
-        self.group.nodes.iter_mut().for_each(|(_, outside)| outside.events.clear());
+        for (_, outside) in self.group.nodes.iter_mut() {
+            outside.events.clear();
+        }
         self.group.nodes[0].0.node().stats().pace_bytes
     }
 

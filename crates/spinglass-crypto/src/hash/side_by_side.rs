@@ -237,7 +237,9 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
         hashes.extend(columns.map(|(((a, b), c), d)| {
             let mut hash = [0; 16];
             let words = hash.as_chunks_mut().0.iter_mut().zip([a, b, c, d]);
-            words.for_each(|(bytes, word)| *bytes = word.to_le_bytes());
+            for (bytes, word) in words {
+                *bytes = word.to_le_bytes();
+            }
             Hash(hash)
         }));
     }

@@ -101,7 +101,9 @@ impl Changes {
             Ok((change, held))
         });
         let held = held.collect::<Result<Vec<_>, PgError>>()?;
-        held.iter().for_each(|(change, _)| note(Arc::make_mut(&mut self.own), change));
+        for (change, _) in held.iter() {
+            note(Arc::make_mut(&mut self.own), change);
+        }
         self.list.extend(held);
         Ok(())
     }
@@ -147,7 +149,9 @@ impl Changes {
             self.savepoints.last().map_or((0, 0), |point| (point.changes, point.portal));
         self.list.truncate(changes);
         let mut own = Own::new();
-        self.list.iter().for_each(|(change, _)| note(&mut own, change));
+        for (change, _) in self.list.iter() {
+            note(&mut own, change);
+        }
         self.own = Arc::new(own);
         Ok(portal)
     }

@@ -35,7 +35,11 @@ fn line(cells: impl Iterator<Item = Option<String>>, form: &Form) -> CopyData {
         match cell {
             None => text += &form.null,
             Some(cell) if form.csv => text += &csv(&cell, form),
-            Some(cell) => cell.chars().for_each(|it| escaped(it, form.delimiter, &mut text)),
+            Some(cell) => {
+                for it in cell.chars() {
+                    escaped(it, form.delimiter, &mut text);
+                }
+            }
         }
     }
     text.push('\n');

@@ -401,7 +401,9 @@ impl Live {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(known) = known.as_mut() else { return };
         let before = known.agents.clone();
-        hosts.rows.iter().for_each(|row| see(&mut known.agents, named(row)));
+        for row in hosts.rows.iter() {
+            see(&mut known.agents, named(row));
+        }
         if known.agents != before {
             let path = known.path();
             known.reshape(&path);
@@ -431,7 +433,9 @@ impl Known {
     }
 
     fn see(&mut self, path: &[Zone]) {
-        path.iter().for_each(|zone| self.see_rows(zone));
+        for zone in path.iter() {
+            self.see_rows(zone);
+        }
         let path: Vec<ZonePath> = path.iter().map(|zone| zone.path.clone()).collect();
         self.reshape(&path);
     }

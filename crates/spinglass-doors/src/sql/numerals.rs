@@ -109,8 +109,16 @@ impl Spellings {
         for (at, (name, holds)) in shape.columns.iter().enumerate() {
             let cells = rows.iter_mut().filter_map(|row| row.get_mut(at));
             match holds {
-                Holds::Decimals | Holds::Numerals => cells.for_each(to_text),
-                Holds::Bool => cells.for_each(to_truth),
+                Holds::Decimals | Holds::Numerals => {
+                    for cell in cells {
+                        to_text(cell);
+                    }
+                }
+                Holds::Bool => {
+                    for cell in cells {
+                        to_truth(cell);
+                    }
+                }
                 Holds::Float if !self.read_numbers(name, cells) => ambiguous.push(name.clone()),
                 _ => (),
             }

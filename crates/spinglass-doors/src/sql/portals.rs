@@ -169,7 +169,9 @@ impl Portals {
     /// commits.
     pub(super) fn end(&mut self, is_committed: bool) {
         self.by_name.retain(|_, it| it.portal.is_held && (is_committed || !it.is_new));
-        self.by_name.values_mut().for_each(|it| it.is_new = false);
+        for it in self.by_name.values_mut() {
+            it.is_new = false;
+        }
     }
 }
 

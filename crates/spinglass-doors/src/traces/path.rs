@@ -70,7 +70,9 @@ impl Paths {
         }
         if self.open.len() >= OPEN_MAX && !self.open.contains_key(&(stream, first)) {
             let oldest = self.open.iter().min_by_key(|(_, stay)| stay.began).map(|(it, _)| *it);
-            oldest.into_iter().for_each(|oldest| self.close(oldest));
+            if let Some(oldest) = oldest {
+                self.close(oldest);
+            }
         }
         let stay = self.open.entry((stream, first)).or_insert_with(|| Stay::new(time));
         stay.topic = topic;
@@ -90,7 +92,9 @@ impl Paths {
     pub(super) fn take_settled(&mut self, now: SystemTime) -> Vec<SpanData> {
         let settled = self.open.iter().filter(|(_, stay)| stay.is_settled(now));
         let settled: Vec<Followed> = settled.map(|(followed, _)| *followed).collect();
-        settled.into_iter().for_each(|followed| self.close(followed));
+        for followed in settled {
+            self.close(followed);
+        }
         std::mem::take(&mut self.ready)
     }
 
@@ -252,7 +256,9 @@ mod tests {
 
     fn spans(own: MemberId, seen: &[(u64, u64, Seen)], now_ms: u64) -> Vec<SpanData> {
         let mut paths = Paths::new(own);
-        seen.iter().for_each(|(first, ms, seen)| paths.note(sighting(*first, *ms, *seen)));
+        for (first, ms, seen) in seen.iter() {
+            paths.note(sighting(*first, *ms, *seen));
+        }
         paths.take_settled(at(now_ms))
     }
 

@@ -151,7 +151,9 @@ impl Fec {
             self.open.remove(&block);
             self.whole += 1;
             let first = block * self.settings.block;
-            (first..first + self.settings.block).for_each(|sequence| cx.deliver(0, sequence));
+            for sequence in first..first + self.settings.block {
+                cx.deliver(0, sequence);
+            }
         }
     }
 
@@ -200,7 +202,9 @@ impl Protocol for Fec {
                 self.take_part(block, index, cx);
                 // A later block has begun, so the announcement of this one's end was lost.
                 let earlier: Vec<u64> = self.open.range(..block).map(|(at, _)| *at).collect();
-                earlier.into_iter().for_each(|block| self.ask_soon(block, cx));
+                for block in earlier {
+                    self.ask_soon(block, cx);
+                }
             }
             Message::Sent(block) => {
                 self.learn(block);

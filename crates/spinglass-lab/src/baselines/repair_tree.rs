@@ -144,7 +144,9 @@ impl RepairTree {
                 cx.multicast_among(Arc::clone(&self.children), CONTROL_BYTES + bytes, data);
                 continue;
             }
-            whom.iter().for_each(|to| cx.send(*to, CONTROL_BYTES + bytes, data.clone()));
+            for to in whom.iter() {
+                cx.send(*to, CONTROL_BYTES + bytes, data.clone());
+            }
         }
     }
 }

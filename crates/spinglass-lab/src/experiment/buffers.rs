@@ -62,7 +62,9 @@ impl Buffers {
         let wanted = config.multicast.long_term_bufferers;
         let mut world = World::new(Setup::new(job.members, config, job.seed), Network::default());
         let topic = world.topic("buffers");
-        (0..job.members).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..job.members {
+            world.subscribe(member, topic, Start::Live);
+        }
         world.run(Duration::from_secs(1), &mut Blind);
         let sender = job.seed as usize % job.members;
         // The queue is empty, so this succeeds.

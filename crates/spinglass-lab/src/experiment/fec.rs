@@ -85,7 +85,9 @@ impl Fec {
         let network = Network { loss_ppm: self.loss_ppm(), ..Network::default() };
         let mut world = World::new(Setup::new(job.members, config, job.seed), network);
         let topic = world.topic("fec");
-        (0..job.members).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..job.members {
+            world.subscribe(member, topic, Start::Live);
+        }
         let gap = Duration::from_nanos(1_000_000_000 / self.rate);
         let mut stream = |messages: u64| {
             for _ in 0..messages {

@@ -140,7 +140,9 @@ impl Figure2 {
         let wires = Wires::Flat { least, most, loss_ppm: self.loss_ppm };
         let costs = self.load.costs(1);
         let mut stage = Stage::new(members, wires, costs, job.seed);
-        self.sleepers().for_each(|it| stage.set_sleep(it, (self.asleep * 1e6) as u32));
+        for it in self.sleepers() {
+            stage.set_sleep(it, (self.asleep * 1e6) as u32);
+        }
         let mut source = self.source(job);
         let mut watch = Watch::new(shape.members());
         let mut waiting = 0;
@@ -177,11 +179,17 @@ impl Figure2 {
         let network = Network { loss_ppm: self.loss_ppm, ..Network::default() };
         let mut world = World::new(setup, network);
         let topic = world.topic("figure2");
-        (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..members {
+            world.subscribe(member, topic, Start::Live);
+        }
         let service = Duration::from_micros(self.load.datagram_us);
-        (0..members).for_each(|member| world.set_service(member, service));
+        for member in 0..members {
+            world.set_service(member, service);
+        }
         let sleepers: Vec<usize> = self.sleepers().collect();
-        sleepers.iter().for_each(|it| world.set_sleep(*it, (self.asleep * 1e6) as u32));
+        for it in sleepers.iter() {
+            world.set_sleep(*it, (self.asleep * 1e6) as u32);
+        }
         let mut source = self.source(job);
         let mut watch = Watch::new(members);
         for span in [WARM_UP, Duration::from_secs(self.seconds)] {
@@ -212,7 +220,9 @@ impl Figure2 {
                 (at, level) = (next, level + 1);
             }
             let mut names = vec![format!("awake{level}")];
-            names.extend(is_well.then(|| format!("level{level}")));
+            if is_well {
+                names.push(format!("level{level}"));
+            }
             for name in names.into_iter().filter(|_| at == 0) {
                 let (sum, count) = sums.entry(name).or_default();
                 *sum += gaps.variation();

@@ -102,7 +102,9 @@ impl Figure3 {
         let network = Network { topology: Some(Arc::clone(&topology)), ..Network::default() };
         let mut world = World::new(Setup::new(job.members, config, job.seed), network);
         let topic = world.topic("figure3");
-        (0..job.members).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..job.members {
+            world.subscribe(member, topic, Start::Live);
+        }
         let gap = Duration::from_nanos(1_000_000_000 / self.rate);
         let mut stream = |span: Duration| {
             for _ in 0..span.as_nanos() / gap.as_nanos() {

@@ -84,7 +84,9 @@ impl Ratings {
         for number in 0..messages {
             let has = self.message(&class_of, &until, &mut seen, &mut rng);
             let got = gaps.iter_mut().zip(has).filter(|(_, has)| *has);
-            got.for_each(|(gaps, _)| gaps.add(number.into()));
+            for (gaps, _) in got {
+                gaps.add(number.into());
+            }
         }
         for (gaps, class) in gaps.iter().zip(&class_of) {
             seen[*class].variation += gaps.variation();

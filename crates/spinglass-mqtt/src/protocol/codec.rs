@@ -121,7 +121,9 @@ impl Codec for Bytes {
 impl<T: Codec> Codec for Option<T> {
     fn encode(&self, out: &mut Vec<u8>) {
         self.is_some().encode(out);
-        self.iter().for_each(|it| it.encode(out));
+        for it in self.iter() {
+            it.encode(out);
+        }
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
@@ -153,7 +155,9 @@ impl<T: Codec> Codec for Range<T> {
 
 impl<T: Codec, const N: usize> Codec for [T; N] {
     fn encode(&self, out: &mut Vec<u8>) {
-        self.iter().for_each(|it| it.encode(out));
+        for it in self.iter() {
+            it.encode(out);
+        }
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
@@ -167,7 +171,9 @@ macro_rules! lists {
         impl<T: Codec> Codec for $list {
             fn encode(&self, out: &mut Vec<u8>) {
                 self.len().encode(out);
-                self.iter().for_each(|it| it.encode(out));
+                for item in self.iter() {
+                    item.encode(out);
+                }
             }
 
             /// Decodes a length-prefixed list, without preallocating for the untrusted length.

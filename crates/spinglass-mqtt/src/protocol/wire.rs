@@ -142,7 +142,9 @@ impl Envelope {
                 Cause::Will => 1,
                 Cause::AgentLost(run) => run,
             };
-            [stamp, cause, connection, client, agent].into_iter().for_each(|it| out.put_u64(it));
+            for it in [stamp, cause, connection, client, agent] {
+                out.put_u64(it);
+            }
         }
         properties.as_ref().inspect(|it| it.encode(out));
         put_bytes(out, payload);
@@ -246,7 +248,9 @@ pub(crate) struct Header {
 impl Header {
     pub(crate) fn to_bytes(self) -> Vec<u8> {
         let mut out = vec![FORMAT];
-        [self.run, self.stamp, self.sequence].into_iter().for_each(|it| out.put_u64(it));
+        for it in [self.run, self.stamp, self.sequence] {
+            out.put_u64(it);
+        }
         out
     }
 

@@ -365,7 +365,9 @@ impl State {
     pub(super) fn excuse_failed_fetches(&mut self) {
         let attempts = self.inbound.streams.values_mut().map(|stream| &mut stream.attempts);
         let unanswered = attempts.filter(|it| !it.is_lost_at_origin && !it.is_evicted_elsewhere);
-        unanswered.for_each(|it| it.failing_ticks = 0);
+        for it in unanswered {
+            it.failing_ticks = 0;
+        }
     }
 
     /// Fetches an agent's missing messages at once, since it is reachable again.

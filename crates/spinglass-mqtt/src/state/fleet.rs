@@ -371,11 +371,9 @@ impl State {
     /// Arranges for a failed request for an agent's stream positions to be retried upon its next
     /// heartbeat.
     pub(crate) fn on_list_failed(&mut self, agent: AgentId) {
-        self.fleet
-            .peers
-            .iter_mut()
-            .filter(|(id, _)| id.1 == agent)
-            .for_each(|(_, it)| it.listed = 0);
+        for (_, it) in self.fleet.peers.iter_mut().filter(|(id, _)| id.1 == agent) {
+            it.listed = 0;
+        }
     }
 
     /// Reports a possible message gap for each ended peer incarnation that had neither announced

@@ -47,7 +47,9 @@ impl Index {
         let (path, leaf) = self.path(filter);
         if self.subscriptions.insert((leaf, client), options).is_none() {
             self.bytes += cost(filter, &path);
-            path.into_iter().for_each(|node| *self.nodes.entry(node).or_default() += 1);
+            for node in path {
+                *self.nodes.entry(node).or_default() += 1;
+            }
         }
     }
 

@@ -189,7 +189,9 @@ impl State {
                 Record::Will(client, will) => wills.extend([(client, will)]),
             }
         }
-        wills.into_values().flatten().for_each(|will| state.recover_will(will));
+        for will in wills.into_values().flatten() {
+            state.recover_will(will);
+        }
         state
     }
 

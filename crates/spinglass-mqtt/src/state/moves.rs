@@ -174,7 +174,9 @@ impl State {
         for Answer { copy, .. } in &mut answers {
             let Context { replica, last_message } = std::mem::take(&mut copy.context);
             self.receive_replicas(replica);
-            last_message.into_iter().for_each(|it| self.await_message(client, it));
+            if let Some(it) = last_message {
+                self.await_message(client, it);
+            }
         }
         let ended =
             answers.iter().map(|it| it.copy.ended).fold(self.ended_before(client), Stamp::max);
@@ -225,7 +227,9 @@ impl State {
             }
             _ => {
                 let session = self.sessions.get_mut(client).filter(|it| it.link.is_none());
-                session.into_iter().for_each(|it| it.epoch = it.epoch.max(epoch));
+                if let Some(it) = session {
+                    it.epoch = it.epoch.max(epoch);
+                }
                 self.reconcile([client]);
                 true
             }

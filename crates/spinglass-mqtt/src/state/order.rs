@@ -216,7 +216,9 @@ impl State {
         if self.first_messages_source().is_some()
             || passed.iter().any(|(run, next)| *next > 0 && self.is_coming((*run, next - 1)))
         {
-            self.order.unchecked.extend(self.sessions.contains(client).then_some((client, passed)));
+            if self.sessions.contains(client) {
+                self.order.unchecked.insert(client, passed);
+            }
             return;
         }
         let seen = self.seen_since_queued(client, &passed);
@@ -243,7 +245,9 @@ impl State {
             !is_overtaken
         });
         session.wake();
-        gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, Some(1)));
+        for agent in gaps {
+            self.report_gap_soon(agent, Some(1));
+        }
     }
 
     /// Returns the publishers of the messages that a session has `passed`, as far back as they can

@@ -183,7 +183,9 @@ impl Replicas {
                 bytes += slot.bytes;
                 let needs_filters = slot.replica.summary.owner.run != run
                     || Some(slot.filters_revision) > completed;
-                self.get(*client).into_iter().for_each(|it| writer.add(*client, it, needs_filters));
+                if let Some(it) = self.get(*client) {
+                    writer.add(*client, it, needs_filters);
+                }
             }
         }
         writer.complete(run, &self.checkpoints.get(&run).cloned().unwrap_or_default());
@@ -192,7 +194,9 @@ impl Replicas {
 
     pub(super) fn page_of(&self, client: ClientKey, clock: &Clock) -> ReplicaPage {
         let mut writer = PageWriter::new(clock);
-        self.get(client).into_iter().for_each(|it| writer.add(client, it, true));
+        if let Some(it) = self.get(client) {
+            writer.add(client, it, true);
+        }
         writer.page
     }
 
@@ -205,7 +209,9 @@ impl Replicas {
             }
         }
         let others = self.checkpoints.iter().filter(|(run, _)| **run != own);
-        others.for_each(|(run, checkpoint)| writer.complete(*run, checkpoint));
+        for (run, checkpoint) in others {
+            writer.complete(*run, checkpoint);
+        }
         writer.page
     }
 

@@ -202,7 +202,9 @@ impl State {
             return;
         }
         let (run, checkpoint) = ((self.agent, self.run), self.checkpoint());
-        changed.iter().for_each(|client| self.announce(*client, &checkpoint));
+        for client in changed.iter() {
+            self.announce(*client, &checkpoint);
+        }
         let last = self.replicas.checkpoint(run).map(|it| &it.positions);
         if !changed.is_empty() || last != Some(&checkpoint.positions) {
             self.replicas.announce_checkpoint(run, checkpoint);
@@ -373,7 +375,9 @@ impl State {
         self.replication
             .unsaved
             .take_if(|it| !self.own.is_durable || it.len() >= UNSAVED_PAGES_MAX);
-        self.replication.unsaved.iter_mut().for_each(|it| it.push(page.clone()));
+        for it in self.replication.unsaved.iter_mut() {
+            it.push(page.clone());
+        }
         self.receive_replicas(page);
         self.release_hold();
     }
@@ -432,7 +436,9 @@ impl State {
             session.skip_acknowledged(&before.summary.progress, &own.summary.progress);
             let passed = session.link.is_none().then(|| own.summary.progress.ahead.clone());
             self.expect_positions(client);
-            passed.into_iter().for_each(|it| self.check_order(client, it));
+            if let Some(it) = passed {
+                self.check_order(client, it);
+            }
         }
         if own.filters != before.filters {
             // The messages that were published for these filters meanwhile are not queued.
@@ -499,7 +505,9 @@ impl State {
 
     /// Owners become reachable without a change to their replicas.
     pub(super) fn review_superseded(&mut self) {
-        self.replication.superseded.clone().into_iter().for_each(|it| self.settle_superseded(it));
+        for it in self.replication.superseded.clone() {
+            self.settle_superseded(it);
+        }
     }
 
     /// Ends the sessions of removed users that are at other agents, which may be lost.

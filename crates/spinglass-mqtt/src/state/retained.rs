@@ -307,7 +307,9 @@ impl Retained {
         for (wall_ms, topic) in expired.cloned().collect::<Vec<_>>() {
             let Some(entry) = self.entries.get_mut(&topic) else { continue };
             // The item is written again, which frees its payload.
-            entry.copies.iter_mut().filter(|it| it.0 == own).for_each(|it| it.1.stamp = 0);
+            for it in entry.copies.iter_mut().filter(|it| it.0 == own) {
+                it.1.stamp = 0;
+            }
             let (message, version) = (tombstone(&entry.envelope.message), entry.envelope.version);
             self.set(Envelope { message, wall_ms, version }, false, clock);
         }

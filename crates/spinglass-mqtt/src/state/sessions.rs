@@ -5,8 +5,6 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, OnceLock};
 use std::task::Waker;
 
-use spinglass::rpc::Job;
-
 use super::State;
 use super::account::{Charges, Usage};
 use super::lag::Lag;
@@ -118,7 +116,9 @@ impl Session {
     }
 
     pub(super) fn wake(&mut self) {
-        self.waker.take().into_iter().for_each(Waker::wake);
+        if let Some(waker) = self.waker.take() {
+            waker.wake();
+        }
     }
 
     fn after_close(&self, seconds: u32) -> u64 {
@@ -362,8 +362,12 @@ impl State {
         } else if let Some(mut session) = self.sessions.remove(client) {
             self.unsubscribe_all(client, &mut session);
             self.order.unchecked.remove(&client);
-            session.queue.take_jobs().into_iter().for_each(Job::abandon);
-            self.saved.ended.extend(session.is_saved.then_some(client));
+            for job in session.queue.take_jobs() {
+                job.abandon();
+            }
+            if session.is_saved {
+                self.saved.ended.push(client);
+            }
         }
     }
 

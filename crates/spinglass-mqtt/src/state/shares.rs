@@ -140,7 +140,9 @@ impl State {
     /// their senders.
     pub(crate) fn stop_shares(&mut self) {
         for session in self.sessions.values_mut() {
-            session.shares.iter_mut().for_each(|share| share.worker = None);
+            for share in session.shares.iter_mut() {
+                share.worker = None;
+            }
             drop(session.queue.take_jobs());
         }
     }

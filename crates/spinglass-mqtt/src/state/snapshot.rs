@@ -137,7 +137,9 @@ impl State {
         for (client, session) in self.sessions.iter_mut() {
             let was_saved = std::mem::replace(&mut session.is_saved, session.expiry > 0);
             if !session.is_saved {
-                records.extend(was_saved.then_some(SessionRecord::Ended(client)));
+                if was_saved {
+                    records.push(SessionRecord::Ended(client));
+                }
                 continue;
             } else if all || !was_saved {
                 session.changed.mark_for_file();
@@ -207,7 +209,9 @@ impl State {
             if let SessionRecord::Commit(it) = record {
                 self.order.publishers.inherit(std::mem::take(&mut it.extension.first_messages));
                 for mut page in std::mem::take(&mut it.extension.replicas) {
-                    page.rows.iter_mut().for_each(|row| row.summary.owed_since_ms = i64::MIN);
+                    for row in page.rows.iter_mut() {
+                        row.summary.owed_since_ms = i64::MIN;
+                    }
                     self.replicas.read(page, wall_ms.saturating_sub(it.wall_ms), &self.clock);
                 }
             }

@@ -68,10 +68,9 @@ impl State {
         if self.clock.ticks % INTERVAL_TICKS == 1 {
             let present = self.statistics();
             let last = std::mem::replace(&mut self.reports.last_statistics, present.clone());
-            present
-                .into_iter()
-                .filter(|it| !last.contains(it))
-                .for_each(|it| self.receive_native(it));
+            for it in present.into_iter().filter(|it| !last.contains(it)) {
+                self.receive_native(it);
+            }
         }
     }
 }

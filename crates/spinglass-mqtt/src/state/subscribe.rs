@@ -207,7 +207,9 @@ impl State {
         if !keeps_will {
             self.take_will(client);
         }
-        denied.iter().for_each(|filter| _ = self.remove_subscription(client, filter));
+        for filter in denied.iter() {
+            self.remove_subscription(client, filter);
+        }
     }
 
     /// Whether the client's session outlives its connection.

@@ -102,7 +102,9 @@ fn mqtt_subscription_lookup_agrees_with_matching_each_topic_filter_directly() {
                 total += 1;
             }
         }
-        filters.iter().for_each(|(client, filter)| index.remove(filter, *client));
+        for (client, filter) in filters.iter() {
+            index.remove(filter, *client);
+        }
         assert_eq!(index.bytes, 0);
     }
     assert!(total > 1000);
@@ -154,7 +156,9 @@ fn queues_of_stalled_subscribers_are_bounded_and_a_healthy_subscriber_loses_noth
     }
     assert!(state.clients().iter().all(|it| [(0, 0), (16, 4)].contains(&(it.queued, it.dropped))));
     assert!(stalled.iter().any(|it| matches!(it.ended.get(), Some(Refusal::Quota(_)))));
-    stalled.iter().for_each(|link| state.disconnect(link, 0));
+    for link in stalled.iter() {
+        state.disconnect(link, 0);
+    }
     assert_eq!(state.stats().queued_bytes, 0);
 }
 
@@ -201,9 +205,13 @@ fn a_message_counts_towards_queued_bytes_until_stalled_connections_have_written_
         if !retain {
             state.publish(&publisher, large, None).unwrap();
         }
-        links.iter().for_each(|link| assert_eq!(poll(&mut state, link).len(), 1));
+        for link in links.iter() {
+            assert_eq!(poll(&mut state, link).len(), 1);
+        }
         assert_eq!(state.stats().queued_bytes / 1_000_000, 1);
-        links.iter().for_each(|link| assert_eq!(poll(&mut state, link).len(), 0));
+        for link in links.iter() {
+            assert_eq!(poll(&mut state, link).len(), 0);
+        }
         assert_eq!(state.stats().queued_bytes, 0);
     }
 }
@@ -230,7 +238,9 @@ fn the_accounted_queue_memory_is_within_a_quarter_of_the_real_allocation() {
         }
         let (count, payload) = (300 + rng.below(700), "x".repeat(1 << rng.below(13)));
         let real = allocation_counter::measure(|| {
-            (0..count).for_each(|_| state.receive_native(message("a", &payload)));
+            for _ in 0..count {
+                state.receive_native(message("a", &payload));
+            }
         });
         let ratio = state.stats().queued_bytes as f64 / real.bytes_current as f64;
         assert!((0.8..1.25).contains(&ratio), "seed {seed}: {ratio}");
@@ -242,7 +252,9 @@ fn a_full_broker_evicts_sessions_of_the_user_with_the_most_queued_data() {
     let (mut state, _) = start();
     let login = |user: &str, id: &str| Connect { user: Some(user.into()), ..persistent(id) };
     sleeper(&mut state, login("modest", "longest"), "modest", 1);
-    (0..10).for_each(|_| state.receive_native(megabyte("modest")));
+    for _ in 0..10 {
+        state.receive_native(megabyte("modest"));
+    }
     for topic in (0..300).map(|it: u32| it.to_string()) {
         sleeper(&mut state, login("greedy", &topic), &topic, 1);
         state.receive_native(megabyte(&topic));
@@ -280,10 +292,14 @@ fn per_user_limits_refuse_only_that_user_and_only_until_its_usage_drops() {
 
     let large = |topic| Message { retain: true, ..megabyte(topic) };
     state.publish(&other, large("foreign"), None).unwrap();
-    (0..2).for_each(|_| drop(state.publish(&link, large("own/b/1"), None).unwrap()));
+    for _ in 0..2 {
+        drop(state.publish(&link, large("own/b/1"), None).unwrap());
+    }
     state.disconnect(&link, 0);
     subscribe(&mut state, &other, "news").unwrap();
-    (0..5).for_each(|_| state.receive_native(megabyte("news")));
+    for _ in 0..5 {
+        state.receive_native(megabyte("news"));
+    }
     state.clock.ms += 2_000;
     let link = state.connect(login("a")).unwrap();
     assert!(is_refused(state.publish(&link, large("own/a/1"), None).err(), "max_retained_bytes"));
@@ -293,12 +309,18 @@ fn per_user_limits_refuse_only_that_user_and_only_until_its_usage_drops() {
 #[test]
 fn reducing_a_users_permissions_drops_only_the_denied_subscriptions_and_messages() {
     let (mut state, _) = start();
-    ["kept", "denied"].into_iter().for_each(|it| sleeper(&mut state, persistent("a"), it, 1));
-    ["denied", "kept"].into_iter().for_each(|it| state.receive_native(message(it, "")));
+    for it in ["kept", "denied"] {
+        sleeper(&mut state, persistent("a"), it, 1);
+    }
+    for it in ["denied", "kept"] {
+        state.receive_native(message(it, ""));
+    }
     let rights = Rights::new(Vec::new(), vec!["kept".into()]).unwrap();
     let link = state.connect(Connect { rights, ..persistent("a") }).unwrap();
     state.set_rights(&link, &Rights::all());
-    ["denied", "kept"].into_iter().for_each(|it| state.receive_native(message(it, "")));
+    for it in ["denied", "kept"] {
+        state.receive_native(message(it, ""));
+    }
     assert!(drain(&mut state, &link).iter().map(|it| &it.0).eq(["kept", "kept"]));
 }
 
@@ -314,7 +336,9 @@ fn reducing_permissions_drops_the_pending_will_of_an_offline_mqtt_client() {
     });
     state.update_rights(|_| Rights::new(vec!["kept".into()], Vec::new()).ok());
     state.clock.ms += 10_000;
-    clients.into_iter().for_each(|client| state.review(client));
+    for client in clients {
+        state.review(client);
+    }
     assert_eq!(drain(&mut state, &watcher), [("kept".into(), String::new())]);
 }
 

@@ -162,7 +162,9 @@ impl Server {
         } else {
             None
         };
-        oldest.into_iter().for_each(|(.., id)| drop(self.connections.remove(&id)));
+        if let Some((.., id)) = oldest {
+            drop(self.connections.remove(&id));
+        }
     }
 
     /// The key of a connection on which a datagram has come. An unknown one will be reset.

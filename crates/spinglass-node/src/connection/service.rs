@@ -86,7 +86,9 @@ impl Connections {
         state.is_changed = true;
         let task = state.task.take();
         drop(state);
-        task.into_iter().for_each(Waker::wake);
+        if let Some(waker) = task {
+            waker.wake();
+        }
         result
     }
 

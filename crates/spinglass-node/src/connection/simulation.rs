@@ -161,9 +161,9 @@ impl World {
         let (now, from, member) = (self.now, self.members[1 - at].id, &mut self.members[at]);
         let (signer, network) = (&member.signer, &View(member.id, self.link, 1 - at));
         let mut cx = Cx { now, signer, network, is_blocked: false, out: Vec::new() };
-        datagram
-            .into_iter()
-            .for_each(|bytes| member.endpoint.receive(&[(from, bytes.clone())], &mut cx));
+        if let Some(bytes) = datagram {
+            member.endpoint.receive(&[(from, bytes.clone())], &mut cx);
+        }
         for (ticket, _, request) in std::mem::take(&mut member.endpoint.server.requests) {
             let word = |at: usize| u64::from_le_bytes(*request[at..].first_chunk().unwrap());
             assert!(self.executed.insert(word(0)), "a request has arrived twice");
@@ -177,8 +177,12 @@ impl World {
         member.due = member.endpoint.poll(&mut cx);
         assert!(member.due.is_none_or(|due| due > now), "it would spin");
         let (out, finished) = (cx.out, std::mem::take(&mut member.endpoint.client.finished));
-        finished.into_iter().for_each(|(id, result)| self.end(id, result));
-        out.into_iter().for_each(|(.., bytes)| self.send(at, bytes));
+        for (id, result) in finished {
+            self.end(id, result);
+        }
+        for (.., bytes) in out {
+            self.send(at, bytes);
+        }
     }
 
     fn send(&mut self, from: usize, mut bytes: Vec<u8>) {
@@ -221,7 +225,9 @@ impl World {
             let deadline = |id| client.endpoint.client.deadline(server.id, id, PATIENCE);
             let is_late = |id: &CallId| deadline(*id).is_some_and(|at| at <= self.now);
             let first = self.open.keys().copied().take(16).find(is_late);
-            first.filter(|_| self.held.is_none()).into_iter().for_each(|id| self.cancel(id));
+            if let Some(id) = first.filter(|_| self.held.is_none()) {
+                self.cancel(id);
+            }
         }
     }
 
@@ -261,7 +267,9 @@ fn under_network_faults_every_call_ends_and_none_is_duplicated_or_corrupted() {
                 1 => world.link.loss_ppm = 1_000_000,
                 2..8 => world.link = link,
                 8..12 => {
-                    world.open.keys().last().copied().into_iter().for_each(|it| world.cancel(it));
+                    if let Some(it) = world.open.keys().last().copied() {
+                        world.cancel(it);
+                    }
                 }
                 _ => _ = world.call(request, answer),
             }
@@ -269,7 +277,9 @@ fn under_network_faults_every_call_ends_and_none_is_duplicated_or_corrupted() {
             world.run(time);
         }
         world.link = Link { loss_ppm: 0, tamper_ppm: 0, ..link };
-        (0..world.results.len()).for_each(|number| _ = world.finish(number));
+        for number in 0..world.results.len() {
+            let _ = world.finish(number);
+        }
         world.run(MS(31_000));
         // The first may find its connection reset. Neither waits for a member that was unavailable.
         for _ in 0..2 {

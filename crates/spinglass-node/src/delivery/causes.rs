@@ -159,7 +159,9 @@ mod tests {
     #[test]
     fn a_long_causal_dependency_list_is_split_across_messages() {
         let (sent, published) = (Sent::default(), Mutex::new(Vec::new()));
-        (0..100).for_each(|from| sent.read(from, from + 7));
+        for from in 0..100 {
+            sent.read(from, from + 7);
+        }
         let offer = |draft: Draft| {
             draft.check().unwrap();
             published.lock().unwrap().push(draft);

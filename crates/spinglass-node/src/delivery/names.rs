@@ -152,7 +152,9 @@ impl Drop for Guard {
             return;
         }
         if std::mem::take(&mut entry.is_named) {
-            changes.iter_mut().for_each(|changes| changes.released.extend([self.topic]));
+            for changes in changes.iter_mut() {
+                changes.released.extend([self.topic]);
+            }
         }
         if !std::mem::replace(&mut entry.is_cached, true) {
             cached.push_back(self.topic);
@@ -180,7 +182,9 @@ mod tests {
     fn topic_names_are_pinned_while_in_use_and_cached_afterwards() {
         let names = Names::new(Some(2));
         let used = names.named("used");
-        ["a", "b", "used", "c"].into_iter().for_each(|text| drop(names.named(text)));
+        for text in ["a", "b", "used", "c"] {
+            drop(names.named(text));
+        }
         let known = ["used", "a", "b", "c"].map(|text| names.text(id_of(text)).is_some());
         assert_eq!(known, [true, false, true, true]);
         assert_eq!(names.take_named(), ["used", "a", "b", "c"].map(Arc::from));

@@ -166,7 +166,9 @@ impl Sequencer {
             level.runs.entry((first, topic)).or_insert_with(run).items.push(item);
             self.waiting.insert(key);
         } else {
-            number.into_iter().for_each(|number| level.begin(number, topic));
+            if let Some(number) = number {
+                level.begin(number, topic);
+            }
             level.pass(topic, item, out);
         }
         self.release(key, |held, _| held.exceeds(limits), out);
@@ -325,7 +327,9 @@ mod tests {
         assert!(got.is_empty());
         sequencer.push(messages.next().unwrap(), limits, &mut record(&mut got));
         assert_eq!(got, [1, 2, 3, 4]);
-        messages.skip(1).for_each(|it| sequencer.push(it, limits, &mut record(&mut got)));
+        for it in messages.skip(1) {
+            sequencer.push(it, limits, &mut record(&mut got));
+        }
         assert_eq!(got.len(), 4);
         sequencer.release_older(publisher, Duration::ZERO, &mut record(&mut got));
         assert_eq!(got, [1, 2, 3, 4, 6, 7]);

@@ -88,7 +88,9 @@ impl UdpSocket {
             }
             #[cfg(any(test, feature = "simulation"))]
             Self::Simulated(socket) => {
-                segments.chunks(segment_bytes).for_each(|datagram| socket.send(to, datagram));
+                for datagram in segments.chunks(segment_bytes) {
+                    socket.send(to, datagram);
+                }
                 Ok(())
             }
         }

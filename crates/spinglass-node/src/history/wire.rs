@@ -97,7 +97,9 @@ fn put_topics(topics: &Topics, bytes: &mut Vec<u8>) {
         Topics::Matching(patterns) | Topics::Passive(patterns) => {
             let flag = if matches!(topics, Topics::Passive(_)) { PASSIVE } else { 0 };
             bytes.put_u8((patterns.len() as u8 + 1) | flag);
-            patterns.iter().for_each(|pattern| bytes.put_text(pattern.as_str()));
+            for pattern in patterns.iter() {
+                bytes.put_text(pattern.as_str());
+            }
         }
     }
 }
@@ -210,7 +212,9 @@ pub(super) fn encode_answer(clock: &Clock, listing: Option<&Listing>) -> Bytes {
     if let Some(Listing { pages, until, end }) = listing {
         bytes.put_u64(*until);
         bytes.put_u64(*end);
-        pages.iter().for_each(|page| put_range(page, &mut bytes));
+        for page in pages.iter() {
+            put_range(page, &mut bytes);
+        }
     }
     bytes.into()
 }

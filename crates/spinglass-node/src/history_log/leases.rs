@@ -91,7 +91,9 @@ impl Leases {
 
     /// Prolongs all leases after a time in which this member could not hear their renewals.
     pub(super) fn restart(&mut self, now: Index) {
-        self.0.values_mut().for_each(|entry| entry.renewed = now);
+        for entry in self.0.values_mut() {
+            entry.renewed = now;
+        }
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (MemberId, &Lease)> {

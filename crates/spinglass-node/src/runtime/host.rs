@@ -276,7 +276,9 @@ impl Host for RuntimeHost {
         match &transmit.to {
             Destinations::Members(members) => {
                 self.send_to_members(members, bytes, segments)?;
-                members.iter().for_each(|to| self.traffic.sent(*to, segments.len(), bytes));
+                for to in members.iter() {
+                    self.traffic.sent(*to, segments.len(), bytes);
+                }
                 ControlFlow::Continue(())
             }
             Destinations::Own(to) => self.send(*to, bytes, segments),

@@ -544,7 +544,9 @@ pub(crate) fn refuse(commands: impl IntoIterator<Item = Command>) {
 fn wake(mut state: MutexGuard<'_, State>) {
     let task = state.task.take();
     drop(state);
-    task.into_iter().for_each(Waker::wake);
+    if let Some(waker) = task {
+        waker.wake();
+    }
 }
 
 #[cfg(test)]

@@ -95,6 +95,8 @@ impl Layers {
     }
 
     pub(crate) fn close(&mut self) {
-        self.all.iter_mut().for_each(|layer| layer.close());
+        for layer in self.all.iter_mut() {
+            layer.close();
+        }
     }
 }

@@ -342,7 +342,9 @@ mod tests {
         let alarms = Arc::new(Alarms::default());
         let (log, _disk) = start(&alarms);
         let entry = Entry::Opened(Some(vec![0; CHUNK_BYTES].into()));
-        (0..2 * CHUNKS_MAX).for_each(|_| log.append(&entry));
+        for _ in 0..2 * CHUNKS_MAX {
+            log.append(&entry);
+        }
         drop(log);
         assert!(format!("{:?}", alarms.active()).contains("the disk does not respond"));
     }
@@ -356,7 +358,9 @@ mod tests {
             io::copy(&mut disk, &mut io::sink()).unwrap()
         });
         let entry = Entry::Opened(Some(vec![0; CHUNK_BYTES].into()));
-        (0..40).for_each(|_| log.append(&entry));
+        for _ in 0..40 {
+            log.append(&entry);
+        }
         drop(log);
         assert!(alarms.active().is_empty());
         assert!(reader.join().unwrap() > 40 * CHUNK_BYTES as u64);

@@ -260,7 +260,9 @@ impl Task {
         self.end();
         if let Some(state_file) = self.state_file.take() {
             let mut directives = self.directive_file.take();
-            directives.iter_mut().for_each(|file| file.on_turn(self.node()));
+            for file in directives.iter_mut() {
+                file.on_turn(self.node());
+            }
             let mut functions = self.function_file.take();
             if let Some(file) = &mut functions {
                 file.on_turn(self.node());
@@ -581,7 +583,9 @@ impl Task {
     }
 
     fn name_topics(&mut self) {
-        self.exchange.names.take_named().iter().for_each(|text| _ = self.driver.topic(text));
+        for text in self.exchange.names.take_named().iter() {
+            self.driver.topic(text);
+        }
     }
 
     fn release_topics(&mut self, now: Now) {

@@ -209,7 +209,9 @@ impl Settings {
         self.choose_epoch(&group_keys);
         let mut found = self.read_directives(&group_keys, loaded.as_ref())?;
         let link_keys = found.as_mut().and_then(Found::take_key);
-        link_keys.iter().for_each(|keys| self.choose_epoch(keys));
+        for keys in link_keys.iter() {
+            self.choose_epoch(keys);
+        }
         let config = std::mem::take(&mut self.config).check()?;
         let way = self.relay.way(config.get(), &signing_key, &group_keys)?;
         let Bound { socket: own, loan, had_borrower } = self.open_socket().await?;
@@ -306,7 +308,9 @@ impl Settings {
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);
-        agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
+        if let Some(alarm) = agent_alarm {
+            shared.alarms.raise(alarm);
+        }
         let mut host = RuntimeHost::new(own, multicast, self.replies(address));
         let (reads, wanted_reads) = tokio::sync::mpsc::unbounded_channel();
         let open = |state: &Path| TemporaryStreams::open(state, Disk::new(&shared.alarms));

@@ -87,7 +87,11 @@ impl Wire for Message {
                 slice.put(bytes);
             }
             Body::Welcome(roster) => roster.put(bytes),
-            Body::Follow { state_from } => state_from.iter().for_each(|from| from.put(bytes)),
+            Body::Follow { state_from } => {
+                for from in state_from.iter() {
+                    from.put(bytes);
+                }
+            }
         }
     }
 

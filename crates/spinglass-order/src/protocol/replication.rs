@@ -198,7 +198,9 @@ impl Protocol {
         }
         if roster.view == 0 {
             // The founders are those of the first view, which follows.
-            slice.entries.iter().skip(position).take(2).for_each(|entry| roster.apply(entry));
+            for entry in slice.entries.iter().skip(position).take(2) {
+                roster.apply(entry);
+            }
         }
         if !self.is_inside() && roster.member(self.own).is_none() {
             return false;
@@ -227,7 +229,9 @@ impl Protocol {
             }
         }
         let known = roster.at.index.since(from);
-        slice.entries.get(known..position)?.iter().for_each(|entry| roster.apply(entry));
+        for entry in slice.entries.get(known..position)?.iter() {
+            roster.apply(entry);
+        }
         Some(roster)
     }
 
@@ -248,13 +252,17 @@ impl Protocol {
             self.log.truncate(keep);
             let mut roster = self.delivered.clone();
             let kept = self.log.between(roster.at.index, keep);
-            kept.into_iter().for_each(|entry| roster.apply(entry));
+            for entry in kept {
+                roster.apply(entry);
+            }
             if self.ready.at.index > keep {
                 self.ready = roster.clone();
             }
             self.latest = roster;
         }
-        entries.into_iter().for_each(|entry| self.push(entry));
+        for entry in entries {
+            self.push(entry);
+        }
         self.record_behind(keep, out);
         self.note_ready(out);
         true

@@ -145,7 +145,9 @@ impl Protocol {
         self.following = None;
         self.has_leader = true;
         self.write(Kind::Opened(certificate), out);
-        next.into_iter().for_each(|kind| self.write(kind, out));
+        if let Some(kind) = next {
+            self.write(kind, out);
+        }
         out.stop_all([Timer::Trust, Timer::Progress, Timer::Claim]);
         out.set(Timer::Sweep, self.timeouts.sweep);
     }

@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use super::{Outbox, Protocol};
 use crate::codec::records::HardState;
-use crate::entry::{Entry, Kind};
+use crate::entry::Kind;
 use crate::event::Reject;
 use crate::ids::{Incarnation, Index, MemberIncarnation};
 use crate::journal::{Journal, Keep, Saved, SavedLog};
@@ -26,7 +26,9 @@ impl Protocol {
         (it.own, it.attempt) = (member, attempt);
         it.log = Log::starting(start.at);
         (it.latest, it.ready, it.delivered) = (start.clone(), start.clone(), start);
-        entries.into_iter().for_each(|entry: Entry| it.push(entry));
+        for entry in entries {
+            it.push(entry);
+        }
         let log_term = it.log.last().epoch;
         if log_term > it.term {
             (it.term, it.voted_for) = (log_term, None);

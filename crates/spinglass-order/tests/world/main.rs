@@ -411,7 +411,9 @@ impl World {
                 if news.is_empty() {
                     break;
                 }
-                news.into_iter().for_each(|input| self.input(node, input));
+                for input in news {
+                    self.input(node, input);
+                }
             }
             self.input(node, Input::Resume { next: 0 });
         } else {

@@ -228,8 +228,12 @@ impl World {
                 };
                 self.send(node, to, &message);
             }
-            delivery.into_iter().for_each(|delivery| self.deliver(node, delivery));
-            notice.into_iter().for_each(|notice| self.take_notice(node, notice));
+            if let Some(delivery) = delivery {
+                self.deliver(node, delivery);
+            }
+            if let Some(notice) = notice {
+                self.take_notice(node, notice);
+            }
         }
     }
 

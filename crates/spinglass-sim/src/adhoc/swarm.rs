@@ -111,7 +111,9 @@ impl Swarm {
             oracle: Oracle::new(seed),
             rng,
         };
-        (0..count).for_each(|at| swarm.start(at, config.clone()));
+        for at in 0..count {
+            swarm.start(at, config.clone());
+        }
         swarm
     }
 

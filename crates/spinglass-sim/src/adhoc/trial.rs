@@ -110,7 +110,9 @@ impl Trial {
     #[must_use]
     pub fn start(self) -> Running {
         let mut swarm = Swarm::new(self.field(), &self.config, self.loss, self.seed);
-        (0..self.receivers().end).for_each(|member| swarm.subscribe(member, TOPIC));
+        for member in 0..self.receivers().end {
+            swarm.subscribe(member, TOPIC);
+        }
         Running { swarm, possible: vec![0; self.nodes], trial: self, steps: 0 }
     }
 
@@ -186,10 +188,14 @@ pub fn islands(config: &Config, seed: u64) -> f64 {
     const TRAVELLER: usize = 20;
     let (mut rng, rest) = (Prng::new(seed), Movement { side: 60.0, speed: 0.0, pause: 0.0 });
     let mut ways: Vec<_> = (0..TRAVELLER).map(|_| rest.way(0.0, &mut rng)).collect();
-    ways[10..].iter_mut().for_each(|way| way[0].1.0 += 400.0);
+    for way in ways[10..].iter_mut() {
+        way[0].1.0 += 400.0;
+    }
     ways.push(vec![(300.0, (30.0, 30.0)), (340.0, (430.0, 30.0))]);
     let mut swarm = Swarm::new(Field { ways, range: 55.0 }, config, 0.02, seed);
-    (10..TRAVELLER).for_each(|member| swarm.subscribe(member, TOPIC));
+    for member in 10..TRAVELLER {
+        swarm.subscribe(member, TOPIC);
+    }
     let mut sent = 0;
     while swarm.links[TRAVELLER].iter().all(|other| *other < 10) {
         sent += usize::from(swarm.seconds() < 300.0 && swarm.publish(0, TOPIC, &PAYLOAD).is_ok());

@@ -82,7 +82,9 @@ impl Badboy {
         let seen = self.seen.get(self.rng.index(self.seen.len())).cloned();
         if let Some(mut packet) = seen {
             let at = self.rng.index(packet.len());
-            packet.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= 1);
+            for byte in packet.iter_mut().skip(at).take(1) {
+                *byte ^= 1;
+            }
             let kind = if at.is_multiple_of(2) { PacketKind::Spread } else { PacketKind::Repair };
             let mut load = Vec::new();
             frame::put_packet(kind, &packet, &mut load);
@@ -121,12 +123,9 @@ impl Badboy {
         let mut forged = Vec::new();
         header.encode(&mut forged);
         forged.extend(packet.leaf.iter().skip(LEAF_HEADER_BYTES));
-        forged
-            .iter_mut()
-            .skip(LEAF_HEADER_BYTES)
-            .next_back()
-            .into_iter()
-            .for_each(|byte| *byte ^= 1);
+        if let Some(byte) = forged.iter_mut().skip(LEAF_HEADER_BYTES).next_back() {
+            *byte ^= 1;
+        }
         let mut burst = [forged];
         sign_burst(&mut burst, &mut *self.crypto);
         let mut load = Vec::new();
@@ -160,7 +159,9 @@ impl Badboy {
         let mut loads = Vec::new();
         if let Some(mut record) = self.records.get(self.rng.index(self.records.len())).cloned() {
             // The address follows frame header, key, incarnation, salt and generation.
-            record.iter_mut().skip(3 + 60 + 2).take(1).for_each(|byte| *byte ^= 1);
+            for byte in record.iter_mut().skip(3 + 60 + 2).take(1) {
+                *byte ^= 1;
+            }
             loads.push(record);
         }
         let agents: Vec<_> = self.region_of(node).into_iter().take(8).collect();
@@ -374,7 +375,9 @@ fn named(attributes: &Row, name: &str) -> Row {
 
 fn rebuilt(attributes: &Row, name: &str, value: Value) -> Row {
     let mut builder = RowBuilder::default();
-    attributes.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
+    for (name, value) in attributes.iter() {
+        builder.set(name.clone(), value.clone());
+    }
     builder.set(Name::new(name).expect("a legal name"), value);
     builder.build()
 }

@@ -346,7 +346,9 @@ impl Badboy {
     /// different content.
     fn another(&mut self, packet: &PacketRef<'_>) -> Vec<u8> {
         let mut leaf = packet.leaf.to_vec();
-        leaf.last_mut().into_iter().for_each(|byte| *byte ^= 1);
+        if let Some(byte) = leaf.last_mut() {
+            *byte ^= 1;
+        }
         let mut burst = [leaf];
         sign_burst(&mut burst, &mut *self.crypto);
         let [packet] = burst;
@@ -391,6 +393,8 @@ impl Badboy {
 /// A copy of `bytes` with one bit flipped.
 fn broken(bytes: &[u8], at: usize) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
-    bytes.iter_mut().skip(at).take(1).for_each(|byte| *byte ^= 4);
+    for byte in bytes.iter_mut().skip(at).take(1) {
+        *byte ^= 4;
+    }
     bytes
 }

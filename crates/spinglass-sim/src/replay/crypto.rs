@@ -221,7 +221,9 @@ impl Crypto for ReplayCrypto {
             _ => None,
         });
         let Some(frames) = opened.flatten() else { return false };
-        sealed.iter_mut().zip(frames).for_each(|(to, from)| *to = from);
+        for (to, from) in sealed.iter_mut().zip(frames) {
+            *to = from;
+        }
         true
     }
 }

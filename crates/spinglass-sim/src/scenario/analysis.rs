@@ -127,7 +127,9 @@ fn follow(parameters: &Parameters, seed: u64, shares: &mut [Vec<f64>]) {
     let setup = Setup { region_members: 0, ..Setup::new(members, config, seed) };
     let mut world = World::new(setup, Network::default());
     let topic = world.topic("analysis");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut watch = Watch::default();
     // The model's members know all senders: each sends one message before the measurement.
     let before = world.topic("before");

@@ -98,7 +98,9 @@ impl Observer for Watch {
             }
             Event::Gap(_) => {
                 self.gaps += 1;
-                self.gap.iter_mut().skip(member).take(1).for_each(|gap| *gap = true);
+                for gap in self.gap.iter_mut().skip(member).take(1) {
+                    *gap = true;
+                }
             }
             _ => (),
         }
@@ -115,7 +117,9 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let network = Network { loss_ppm: (parameters.loss * 1e6) as u32, ..Network::default() };
     let mut world = World::new(Setup::new(members + SENDERS, config, seed), network);
     let topic = world.topic("bimodality");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut rng = Prng::new(seed).fork("crashes");
     let mut watch = Watch {
         members,

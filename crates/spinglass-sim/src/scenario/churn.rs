@@ -135,7 +135,9 @@ impl Run {
             let mut waiting = self.stable.clone();
             for poll in update * UPDATE_SECONDS * POLLS..(update + 1) * UPDATE_SECONDS * POLLS {
                 let due = (poll + 1) * replacements / polls - poll * replacements / polls;
-                (0..due).for_each(|_| self.replace());
+                for _ in 0..due {
+                    self.replace();
+                }
                 self.world.run(Duration::from_secs(1) / POLLS as u32, &mut self.running);
                 waited += u64::from(!waiting.is_empty());
                 waiting.retain(|it| {

@@ -76,7 +76,9 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     setup.zone_children = ZONE_CHILDREN;
     let mut world = World::new(setup, network);
     let topic = world.topic("flat");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     let gap = Duration::from_nanos(1_000_000_000 / rate);
     let mut index = 0;
     let mut stream = |world: &mut World, span: Duration, progress: &mut dyn FnMut(f64)| {

@@ -170,7 +170,9 @@ impl Observer for Watch {
                 *last = Some(at.as_nanos() - sent);
             }
         }
-        self.by_member.iter_mut().skip(member).take(1).for_each(|count| *count += 1);
+        for count in self.by_member.iter_mut().skip(member).take(1) {
+            *count += 1;
+        }
     }
 }
 
@@ -186,7 +188,9 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let mut draw = Prng::new(seed).fork("flood");
     let attacked = attack(&mut world, parameters, &mut draw);
     let topic = world.topic("flood");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     let total = (rate * seconds) as usize;
     let mut watch = Watch {
         sent: Vec::new(),

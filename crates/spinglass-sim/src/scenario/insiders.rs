@@ -200,7 +200,9 @@ fn group(members: usize, seed: u64) -> (World, TopicId) {
     }
     let mut world = World::new(setup, network);
     let topic = world.topic("insiders");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(JOIN, &mut Blind);
     (world, topic)
 }

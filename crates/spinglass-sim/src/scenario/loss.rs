@@ -97,7 +97,9 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let network = Network { loss_ppm, ..Network::default() };
     let mut world = World::new(Setup::new(members, config, seed), network);
     let topic = world.topic("loss");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     let mut watch = Watch {
         sent: Vec::new(),
         delays: Vec::new(),

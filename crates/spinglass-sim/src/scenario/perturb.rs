@@ -106,7 +106,9 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     network.delay_max += Duration::from_millis(delay_ms);
     let mut world = World::new(Setup::new(members, config, seed), network);
     let topic = world.topic("perturb");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     let sleepers = (members * parameters.sleeping_percent / 100).max(1);
     for member in 1..=sleepers {
         world.set_sleep(member, (parameters.probability * 1e6) as u32);

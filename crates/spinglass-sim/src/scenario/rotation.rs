@@ -108,7 +108,9 @@ pub fn run(parameters: &Parameters) -> Report {
     let loss_ppm = loss_percent * 10_000;
     let mut world = World::new(setup, Network { loss_ppm, ..Network::default() });
     let topic = world.topic("news");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(WARM_UP, &mut Blind);
     let mut rng = Prng::new(seed).fork("rotation");
     let mut draw = || SENDERS + rng.index(members - SENDERS);

@@ -160,7 +160,9 @@ fn lose(world: &mut World, share: f64, rng: &mut Prng) -> usize {
     }
     let dead = (0..world.len()).filter(|_| rng.below(1_000_000) < (share * 1e6) as u64);
     let dead: BTreeSet<usize> = dead.collect();
-    dead.iter().for_each(|agent| world.crash(*agent));
+    for agent in dead.iter() {
+        world.crash(*agent);
+    }
     world.run(ROUND * RECOVERY_ROUNDS as u32, &mut Blind);
     let dead: BTreeSet<SocketAddr> = dead.into_iter().map(address).collect();
     let of_dead = |row: &&Arc<TableRow>| row.contacts().iter().any(|at| dead.contains(at));
@@ -177,14 +179,18 @@ pub(crate) fn flat_model(agents: usize, runs: u32, seed: u64) -> f64 {
     let mut rounds = 0_u32;
     for _ in 0..runs {
         let mut knows = vec![false; agents];
-        knows.iter_mut().take(1).for_each(|first| *first = true);
+        for first in knows.iter_mut().take(1) {
+            *first = true;
+        }
         while knows.contains(&false) {
             let before = knows.clone();
             for agent in 0..agents {
                 let other = (agent + 1 + rng.index(agents - 1)) % agents;
                 let either = [agent, other].iter().any(|at| before.get(*at) == Some(&true));
                 for at in [agent, other] {
-                    knows.iter_mut().skip(at).take(1).for_each(|knows| *knows |= either);
+                    for knows in knows.iter_mut().skip(at).take(1) {
+                        *knows |= either;
+                    }
                 }
             }
             rounds += 1;

@@ -228,7 +228,9 @@ fn subscribe(
     let mut taken = BTreeMap::new();
     for member in 0..parameters.members {
         // Members that take nothing announce that, too.
-        names.iter().take(1).for_each(|topic| world.rate(member, *topic, Rating::NONE));
+        for topic in names.iter().take(1) {
+            world.rate(member, *topic, Rating::NONE);
+        }
         // A sender does not receive its own topic.
         let is_sender = |topic: usize| topic % parameters.members == member;
         let eligible = (0..names.len()).filter(|topic| !is_sender(*topic)).count();
@@ -295,7 +297,9 @@ fn report(
         .collect();
     let mut sums = vec![0.0; parameters.members];
     for ((member, _), fraction) in taken {
-        sums.iter_mut().skip(*member).take(1).for_each(|sum| *sum += fraction.share());
+        for sum in sums.iter_mut().skip(*member).take(1) {
+            *sum += fraction.share();
+        }
     }
     let senders = parameters.topics.min(parameters.members);
     let mean = |paid: &[f64]| paid.iter().sum::<f64>() / paid.len().max(1) as f64;

@@ -33,7 +33,9 @@ pub fn run(members: usize, seconds: u64, seed: u64, progress: &mut dyn FnMut(f64
     let network = Network { loss_ppm: 10_000, ..Network::default() };
     let mut world = World::new(Setup::new(members, config, seed), network);
     let topic = world.topic("speed");
-    (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+    for member in 0..members {
+        world.subscribe(member, topic, Start::Live);
+    }
     world.run(Duration::from_secs(1), &mut Blind);
     let (start, before) = (Instant::now(), world.handled());
     let total = seconds * 400;

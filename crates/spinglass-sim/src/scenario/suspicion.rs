@@ -162,8 +162,11 @@ impl Group for Region {
             self.revisions[agent] = table.revision();
             let rows = table.rows(table.region()).unwrap_or_default();
             let mut held = vec![false; self.world.len()];
-            let numbers = rows.iter().filter_map(|row| row.name().strip_prefix('n')?.parse().ok());
-            numbers.for_each(|other: usize| held[other] = true);
+            let numbers =
+                rows.iter().filter_map(|row| row.name().strip_prefix('n')?.parse::<usize>().ok());
+            for other in numbers {
+                held[other] = true;
+            }
             let gone = (0..held.len()).filter(|other| self.held[agent][*other] && !held[*other]);
             declared.extend(gone.map(|other| (agent, other)));
             self.held[agent] = held;
@@ -209,7 +212,9 @@ fn trouble(group: &mut impl Group, parameters: &Parameters) -> Report {
     let (span, pause) = (Duration::from_millis(trouble_ms), Duration::from_millis(pause_ms));
     let (mut passed, all) = (Duration::ZERO, Duration::from_secs(seconds).max(span + pause));
     while passed < all {
-        chosen.iter().for_each(|agent| group.block(*agent, span));
+        for agent in chosen.iter() {
+            group.block(*agent, span);
+        }
         let mut waiting: Vec<(usize, bool)> = chosen.iter().map(|agent| (*agent, false)).collect();
         // Only agents that all healthy ones held as alive at the start can be detected.
         waiting.retain(|(about, _)| healthy.iter().all(|by| !group.holds_failed(*by, *about)));

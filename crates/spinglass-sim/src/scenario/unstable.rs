@@ -95,7 +95,9 @@ pub fn run(parameters: &Parameters) -> Report {
         ill.insert(rng.index(agents));
     }
     if trouble == Trouble::Crash {
-        ill.iter().for_each(|agent| world.crash(*agent));
+        for agent in ill.iter() {
+            world.crash(*agent);
+        }
     }
     let sent = |world: &World| -> u64 {
         (0..world.len()).map(|agent| world.stats(agent).bytes_sent).sum()

@@ -78,7 +78,9 @@ impl World {
     /// Lets a member keep a history and read others': see the core's `Node::keep_history`.
     pub fn keep_history(&mut self, index: usize, bytes: usize, age: Duration) {
         let now = self.local_now(index);
-        self.driver(index).into_iter().for_each(|driver| driver.keep_history(now, bytes, age));
+        if let Some(driver) = self.driver(index) {
+            driver.keep_history(now, bytes, age);
+        }
     }
 
     /// Starts a crashed member's next incarnation; it joins through its seed.

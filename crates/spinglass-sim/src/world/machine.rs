@@ -206,8 +206,12 @@ impl Machines {
 
     /// Deschedules a member from its CPU core. The member stays stopped until its timer wakes it.
     fn stop(&mut self, position: usize, member: usize) {
-        self.cores.get_mut(position).into_iter().for_each(|core| core.member = None);
-        self.processes.get_mut(member).into_iter().for_each(|process| process.runs = false);
+        if let Some(core) = self.cores.get_mut(position) {
+            core.member = None;
+        }
+        if let Some(process) = self.processes.get_mut(member) {
+            process.runs = false;
+        }
     }
 
     /// The nanoseconds that a member's work takes on its machine.
@@ -282,7 +286,9 @@ impl World {
     /// Marks the timer of a member on a simulated machine as due, and queues the member for a CPU
     /// core.
     pub(super) fn make_due(&mut self, member: usize) {
-        self.machines.process(member).into_iter().for_each(|process| process.is_due = true);
+        if let Some(process) = self.machines.process(member) {
+            process.is_due = true;
+        }
         self.wake(member);
     }
 
@@ -332,7 +338,9 @@ impl World {
         }
         let mut scratch = std::mem::take(&mut self.scratch);
         scratch.clear();
-        read.iter().for_each(|(_, bytes)| scratch.extend_from_slice(bytes));
+        for (_, bytes) in read.iter() {
+            scratch.extend_from_slice(bytes);
+        }
         let Some(driver) = self.driver(member) else { return 0 };
         let (mut datagrams, mut rest) = (Vec::with_capacity(read.len()), scratch.as_mut_slice());
         for (from, bytes) in &read {

@@ -16,7 +16,9 @@ impl World {
         }
         match to {
             Destinations::Members(members) => {
-                members.iter().for_each(|member| self.carry_from_member(from, *member, &bytes));
+                for member in members.iter() {
+                    self.carry_from_member(from, *member, &bytes);
+                }
             }
             Destinations::Own(to) => self.carry_from_socket(from, *to, &bytes),
             Destinations::Fresh(to) => self.carry_from_fresh(from, *to, &bytes),

@@ -96,7 +96,11 @@ fn a_task_draws_the_same_numbers_whatever_other_tasks_draw() {
         reseed(1);
         simulated::Simulation::new(other_draws as u64).block_on(async move {
             let (done, result) = tokio::sync::oneshot::channel();
-            spawn(async move { (0..other_draws).for_each(|_| _ = unit()) });
+            spawn(async move {
+                for _ in 0..other_draws {
+                    unit();
+                }
+            });
             spawn(async move {
                 let first = unit();
                 spinglass::env::sleep(Duration::from_secs(1)).await;

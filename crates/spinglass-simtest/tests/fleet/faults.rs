@@ -95,9 +95,13 @@ async fn crash(fleet: Rc<Fleet>) {
     let is_struck =
         |it: &usize| *it == first || is_site && plan.site_of(*it) == plan.site_of(first);
     let machines = (0..plan.machines).filter(is_struck);
-    machines.clone().for_each(|machine| fleet.crash(machine));
+    for machine in machines.clone() {
+        fleet.crash(machine);
+    }
     outage(&fleet).await;
-    machines.for_each(|machine| fleet.boot(machine));
+    for machine in machines {
+        fleet.boot(machine);
+    }
 }
 
 async fn restart(fleet: Rc<Fleet>) {

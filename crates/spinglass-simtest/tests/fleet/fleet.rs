@@ -120,7 +120,9 @@ impl Fleet {
         tracing::info!("machine {machine} loses its power");
         let members = self.members_of(machine);
         self.with_disk(machine, Disk::power_off);
-        members.iter().for_each(|member| member.kill());
+        for member in members.iter() {
+            member.kill();
+        }
     }
 
     /// Retries each workload's probe at every running member until it passes. Returns those that

@@ -93,10 +93,9 @@ fn summary(reports: &[Report]) -> String {
         text += &format!("{side} the promised range, {count} of {total} seeds fail\n");
         let mut seeds: BTreeMap<Promise, Vec<u64>> = BTreeMap::new();
         for report in failed {
-            report
-                .findings
-                .iter()
-                .for_each(|it| seeds.entry(it.promise).or_default().push(report.seed));
+            for it in report.findings.iter() {
+                seeds.entry(it.promise).or_default().push(report.seed);
+            }
         }
         for (promise, seeds) in seeds {
             let class = if promise.is_safety() { "SAFETY" } else { "progress" };

@@ -114,7 +114,9 @@ fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
         world.report(Promise::LinkLoad, format!("a link was offered {peak:.1} times its rate"));
     }
     let result = (stages.simulation.fingerprint(), time());
-    world.members.borrow().iter().for_each(|member| member.kill());
+    for member in world.members.borrow().iter() {
+        member.kill();
+    }
     result
 }
 
@@ -178,7 +180,9 @@ async fn load(fleet: Rc<Fleet>) {
         world.enter(Phase::Recovery);
     };
     tokio::join!(end, faults::apply(Rc::clone(&fleet)));
-    (0..plan.machines).for_each(|machine| fleet.boot(machine));
+    for machine in 0..plan.machines {
+        fleet.boot(machine);
+    }
 }
 
 /// Checks that an alarm has followed a failed call for which only the network can be the cause.
@@ -205,7 +209,9 @@ async fn recover(fleet: Rc<Fleet>) {
 /// Restarts any machine that the failover test left off, since the others would keep looking for
 /// it, and waits for the fleet to become idle.
 async fn cool_down(fleet: Rc<Fleet>) {
-    (0..fleet.world.plan.machines).for_each(|machine| fleet.boot(machine));
+    for machine in 0..fleet.world.plan.machines {
+        fleet.boot(machine);
+    }
     env::sleep(COOL_DOWN).await;
 }
 

@@ -210,7 +210,9 @@ impl OrderedBuilder {
         shared
             .act(move |driver, now| {
                 driver.stretch(now, topic, stretch);
-                controls.into_iter().for_each(|control| driver.skip_stale(now, control));
+                for control in controls {
+                    driver.skip_stale(now, control);
+                }
             })
             .await;
         let is_witness = role == JoinAs::Witness;

@@ -67,7 +67,9 @@ impl Calls {
                 responder.respond(Priority::High, answer);
             }
         }
-        self.ended.drain(..).for_each(|(fetch, result)| engine.on_fetched(now, &fetch, result));
+        for (fetch, result) in self.ended.drain(..) {
+            engine.on_fetched(now, &fetch, result);
+        }
     }
 
     /// Starts a remote call for each fetch that `engine` has queued. A snapshot request cancels any

@@ -76,7 +76,9 @@ impl ControlMessage {
                 &codec::signed_text(topic, from, &message),
             );
             let parts = signer.public_key().0.into_iter().chain(signed.0);
-            signature.0.iter_mut().zip(parts).for_each(|(to, from)| *to = from);
+            for (to, from) in signature.0.iter_mut().zip(parts) {
+                *to = from;
+            }
         }
         Self::Protocol(from, message, signature)
     }
@@ -105,7 +107,9 @@ impl ControlMessage {
             }
             Self::Confirm(packets, expiry) => {
                 bytes.put_u8(11);
-                [packets.from, packets.until, *expiry].iter().for_each(|it| bytes.put_u64_le(*it));
+                for it in [packets.from, packets.until, *expiry].iter() {
+                    bytes.put_u64_le(*it);
+                }
             }
             Self::Wants(state) => {
                 bytes.put_u8(5);
@@ -121,7 +125,9 @@ impl ControlMessage {
                 bytes.put_u8(9);
                 bytes.put_slice(root);
                 bytes.put_u64_le(*until);
-                resume.iter().for_each(|from| bytes.put_u64_le(*from));
+                for from in resume.iter() {
+                    bytes.put_u64_le(*from);
+                }
             }
             Self::ReadRequest(round) => {
                 bytes.put_u8(7);

@@ -172,7 +172,9 @@ impl Outgoing {
         if let Some(StoreMessages { withdraw, .. }) = store {
             // An empty message keeps the numbers consecutive, and has no effect.
             let withdrawn = messages.iter_mut().zip(first..).filter(|(_, it)| withdraw(*it));
-            withdrawn.for_each(|(message, _)| message.clear());
+            for (message, _) in withdrawn {
+                message.clear();
+            }
         }
         match group.may_publish() {
             Ok(()) => {
@@ -200,12 +202,18 @@ mod tests {
         let node = Settings::default().start(|_, _| Ok(())).await.unwrap().run();
         let (group, mut outgoing) = (node.handle().topic("x"), Outgoing::default());
         let large = Bytes::from(vec![0; 1 << 20]);
-        (0..100).for_each(|_| outgoing.control(&group, large.clone()));
+        for _ in 0..100 {
+            outgoing.control(&group, large.clone());
+        }
         assert_eq!(outgoing.controls.bytes, BYTES_MAX);
         let mut small = Outgoing::default();
-        (0..2 * CONTROLS_MAX).for_each(|_| small.control(&group, Bytes::new()));
+        for _ in 0..2 * CONTROLS_MAX {
+            small.control(&group, Bytes::new());
+        }
         assert_eq!(small.controls.messages.len(), CONTROLS_MAX);
-        (0..2 * CONTROLS_MAX).for_each(|at| small.payload(at as u64, Bytes::new()));
+        for at in 0..2 * CONTROLS_MAX {
+            small.payload(at as u64, Bytes::new());
+        }
         assert_eq!(small.payload.len(), 2 * CONTROLS_MAX, "payload is never dropped");
     }
 }

@@ -214,7 +214,9 @@ impl Payloads {
     ) -> Vec<Bytes> {
         let count = usize::try_from(packets.until - packets.from).unwrap_or(0);
         let mut messages = Vec::with_capacity(count.min(self.bytes / OVERHEAD));
-        self.some(member, packets).for_each(|(_, bytes)| messages.push(bytes));
+        for (_, bytes) in self.some(member, packets) {
+            messages.push(bytes);
+        }
         self.kept.push_back((at, member, packets));
         self.kept_bytes += messages.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
         while self.kept_bytes > KEPT_BYTES_MAX && self.drop_oldest() {}
@@ -334,7 +336,9 @@ mod tests {
     #[test]
     fn delivered_payloads_are_retained_until_their_log_entry_is_released() {
         let mut payloads = Payloads::default();
-        (0..10).for_each(|number| drop(take(&mut payloads, number)));
+        for number in 0..10 {
+            drop(take(&mut payloads, number));
+        }
         let delivered = payloads.deliver(Index(5), SENDER, packets(0, 8));
         assert_eq!(delivered.len(), 8);
         payloads.forget(|_| false, |_| true);

@@ -105,7 +105,9 @@ impl PendingCalls {
         let numbers = self.calls.iter().map(|call| call.number);
         let numbers = numbers.take_while(|number| *number < packets.until);
         let numbers: Vec<u64> = numbers.filter(|number| *number >= packets.from).collect();
-        numbers.into_iter().for_each(|number| self.answer(number, Err(error.clone())));
+        for number in numbers {
+            self.answer(number, Err(error.clone()));
+        }
     }
 }
 
@@ -146,7 +148,9 @@ mod tests {
             );
             callers.push(caller);
         }
-        [0, 4].into_iter().for_each(|number| callers[number].close());
+        for number in [0, 4] {
+            callers[number].close();
+        }
         let awaited = |now, from| pending.awaited(at(now), Packets { from, until: 5 });
         assert_eq!(awaited(Duration::ZERO, 0), Packets { from: 1, until: 4 });
         assert_eq!(awaited(SPAN_MAX, 0), Packets { from: 1, until: 2 });
@@ -167,7 +171,9 @@ mod tests {
         add(&mut pending, 16 << 20);
         assert!(!pending.has_capacity());
         pending.refuse(Packets { from: 0, until: 1 }, &OrderedError::LeftOut);
-        (0..MESSAGES_MAX).for_each(|_| add(&mut pending, 1));
+        for _ in 0..MESSAGES_MAX {
+            add(&mut pending, 1);
+        }
         assert!(!pending.has_capacity());
         pending.answer(1, Ok(Default::default()));
         assert!(pending.has_capacity());

@@ -141,7 +141,9 @@ mod tests {
         let mut readers = Readers::default();
         let (mut slow, mut gone) = (readers.add(), readers.add());
         gone.batches.close();
-        (0..=EVENTS_MAX).for_each(|_| readers.dispatch(OrderedEvent::Resumed));
+        for _ in 0..=EVENTS_MAX {
+            readers.dispatch(OrderedEvent::Resumed);
+        }
         assert!(readers.0.is_empty());
         for _ in 0..EVENTS_MAX {
             assert_eq!(slow.next().await, Some(OrderedEvent::Resumed));

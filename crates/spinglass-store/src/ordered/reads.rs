@@ -96,7 +96,10 @@ impl Reads {
         }
         if outcome == Poll::Ready(true) {
             // A caller may have stopped waiting.
-            batch.readers.drain(..).for_each(|reader| _ = reader.send(()));
+            for reader in batch.readers.drain(..) {
+                // The reader may have stopped waiting.
+                let _ = reader.send(());
+            }
         }
         (self.running, self.is_slow) = (None, outcome.is_pending());
     }

@@ -112,7 +112,9 @@ impl Peers {
     fn measure(&self, driver: &mut Driver, now: Now, probes: bool) -> (RoundTrips, bool) {
         let all = || self.leader.iter().chain(&self.keepers);
         if probes {
-            all().for_each(|member| driver.measure_path(now, *member));
+            for member in all() {
+                driver.measure_path(now, *member);
+            }
         }
         let node = driver.node();
         let timeout = |member: &MemberId| {

@@ -37,7 +37,9 @@ pub(super) fn drafts(first: u64, messages: &[Bytes], expiry: Option<u64>) -> Vec
     };
     let number = |draft: &mut Draft, number| {
         with(draft, NUMBER, number);
-        expiry.into_iter().for_each(|expiry| with(draft, EXPIRY, expiry));
+        if let Some(expiry) = expiry {
+            with(draft, EXPIRY, expiry);
+        }
     };
     let mut drafts: Vec<Draft> = messages.iter().cloned().map(Draft::from).collect();
     if let [head, between @ .., last] = &mut drafts[..] {

@@ -99,7 +99,9 @@ mod tests {
         let mut begin = |at| saving.begin((Index(at), Position(at)), &mut slow);
         let saved = |at| (Index(at), EncodedSnapshot::new(Position(at), b"state"));
         assert_eq!([begin(1), begin(2), begin(3)], [None, None, Some(saved(3))]);
-        goes.iter().for_each(|go| go.send(()).unwrap());
+        for go in goes.iter() {
+            go.send(()).unwrap();
+        }
         for at in [1, 2] {
             let next = poll_fn(|cx| saving.poll(cx).map_or(Poll::Pending, Poll::Ready));
             assert_eq!(next.await, saved(at));

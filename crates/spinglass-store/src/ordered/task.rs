@@ -481,7 +481,9 @@ impl Task {
                     (incarnation_of(&message), self.rights.of(message.stream.sender));
                 let clock = count_of(&message, CLOCK);
                 self.engine.on_control(now, (from, right), message.payload);
-                clock.into_iter().for_each(|clock| self.engine.on_clock(now, from.member, clock));
+                if let Some(clock) = clock {
+                    self.engine.on_clock(now, from.member, clock);
+                }
             }
         }
         self.calls.receive(&mut self.engine, now);

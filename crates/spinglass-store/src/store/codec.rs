@@ -39,7 +39,9 @@ pub(super) fn change(change: &Change) -> Bytes {
     let mut bytes = BytesMut::new();
     let name_run = |bytes: &mut BytesMut, run: &Option<String>| {
         bytes.put_u8(run.is_some().into());
-        run.iter().for_each(|run| put(bytes, run.as_bytes()));
+        for run in run.iter() {
+            put(bytes, run.as_bytes());
+        }
     };
     match change {
         Change::Keys(changes) => {
@@ -48,9 +50,13 @@ pub(super) fn change(change: &Change) -> Bytes {
             for KeyChange { key, expected, value, lasts: ttl } in changes {
                 put(&mut bytes, key.as_bytes());
                 bytes.put_u8(expected.is_some().into());
-                expected.iter().for_each(|revision| bytes.put_u64_le(revision.0));
+                for revision in expected.iter() {
+                    bytes.put_u64_le(revision.0);
+                }
                 bytes.put_u8(value.is_some().into());
-                value.iter().for_each(|value| put(&mut bytes, value));
+                for value in value.iter() {
+                    put(&mut bytes, value);
+                }
                 put_ttl(&mut bytes, *ttl);
             }
         }
@@ -165,7 +171,9 @@ pub(super) fn state(state: &State) -> Bytes {
         bytes.put_u64_le(lock.fence.0);
         put_holder(&mut bytes, &lock.holder);
         count(&mut bytes, lock.waiting.len());
-        lock.waiting.iter().for_each(|holder| put_holder(&mut bytes, holder));
+        for holder in lock.waiting.iter() {
+            put_holder(&mut bytes, holder);
+        }
     }
     count(&mut bytes, state.locks.runs.len());
     for (name, run) in &state.locks.runs {
@@ -179,7 +187,9 @@ pub(super) fn state(state: &State) -> Bytes {
         put_timers(&mut bytes, &state.timers);
         bytes.put_u64_le(state.history.floor.0);
         count(&mut bytes, state.history.revisions.len());
-        state.history.revisions.iter().for_each(|(at, events)| put_events(&mut bytes, *at, events));
+        for (at, events) in state.history.revisions.iter() {
+            put_events(&mut bytes, *at, events);
+        }
     }
     bytes.freeze()
 }
@@ -236,7 +246,9 @@ pub(super) fn put_events(bytes: &mut BytesMut, revision: Position, events: &KeyE
     for (key, entry) in events {
         put(bytes, key.as_bytes());
         bytes.put_u8(entry.is_some().into());
-        entry.iter().for_each(|entry| put_entry(bytes, entry));
+        for entry in entry.iter() {
+            put_entry(bytes, entry);
+        }
     }
 }
 

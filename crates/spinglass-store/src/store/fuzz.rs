@@ -38,7 +38,9 @@ fn corpus() -> Vec<Bytes> {
     let commands = commands.each_ref().map(codec::change);
     let mut states = [State::default(), State::founded(StoreId(7), None, Arc::default())];
     for (command, at) in commands.iter().zip(1..) {
-        states.iter_mut().for_each(|it| _ = it.apply(Position(at), MemberId::default(), command));
+        for it in states.iter_mut() {
+            it.apply(Position(at), MemberId::default(), command);
+        }
     }
     let mut backup = Vec::new();
     Snapshot::of(Position(8), &states[1].entries, "").write_json(&mut backup).unwrap();
@@ -60,7 +62,11 @@ fn mutate(bytes: &mut Vec<u8>, rng: &mut Prng) {
         1 => bytes[range].fill([0, 0xff][rng.index(2)]),
         2 => drop(bytes.drain(range)),
         3 => bytes.insert(from, rng.next_u64() as u8),
-        _ => bytes[range].iter_mut().take(1).for_each(|byte| *byte ^= 1 << rng.below(8)),
+        _ => {
+            for byte in bytes[range].iter_mut().take(1) {
+                *byte ^= 1 << rng.below(8);
+            }
+        }
     }
 }
 
@@ -90,8 +96,12 @@ fn store_parsers_reject_or_round_trip_mutated_input() {
     let (corpus, mut rng, mut accepted) = (corpus(), Prng::new(1), [0; 5]);
     for _ in 0..std::env::var("STORE_FUZZ").map_or(50_000, |count| count.parse().unwrap()) {
         let mut bytes = corpus[rng.index(corpus.len())].to_vec();
-        (0..=rng.below(3)).for_each(|_| mutate(&mut bytes, &mut rng));
-        accepted.iter_mut().zip(parse(&bytes.into())).for_each(|(sum, it)| *sum += u32::from(it));
+        for _ in 0..=rng.below(3) {
+            mutate(&mut bytes, &mut rng);
+        }
+        for (sum, it) in accepted.iter_mut().zip(parse(&bytes.into())) {
+            *sum += u32::from(it);
+        }
     }
     assert!(!accepted.contains(&0), "a parser refused all input: {accepted:?}");
 }

@@ -89,7 +89,9 @@ mod tests {
     fn the_watch_history_is_bounded_and_rejects_compacted_revisions() {
         let mut history = History::default();
         let count = REVISIONS_KEPT as u64 + 5;
-        (1..=count).for_each(|at| history.push(Position(at), vec![(format!("k{at}"), None)]));
+        for at in 1..=count {
+            history.push(Position(at), vec![(format!("k{at}"), None)]);
+        }
         assert_eq!(history.after(Position(4), "", usize::MAX), None);
         let batch = history.after(Position(5), "k999", usize::MAX).unwrap();
         assert_eq!((batch.revisions.len(), batch.until), (11, Position(count)));

@@ -78,10 +78,14 @@ impl Locks {
     /// locks on.
     pub(super) fn keep_members(&mut self, at: Position, members: &[MemberId]) {
         let is_here = |holder: &Holder| members.contains(&holder.member);
-        self.held.values_mut().for_each(|lock| lock.waiting.retain(is_here));
+        for lock in self.held.values_mut() {
+            lock.waiting.retain(is_here);
+        }
         let lost = self.held.iter().filter(|(_, lock)| !is_here(&lock.holder));
         let lost: Vec<String> = lost.map(|(name, _)| name.clone()).collect();
-        lost.iter().for_each(|name| self.pass_on(at, name));
+        for name in lost.iter() {
+            self.pass_on(at, name);
+        }
     }
 
     pub(super) fn lock(

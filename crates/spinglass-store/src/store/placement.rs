@@ -52,7 +52,9 @@ pub(super) fn invite(members: &[Agent], volunteers: &[Agent]) -> Vec<MemberId> {
         let Some((index, _)) = best else { break };
         let (is_new, (id, traits)) = left.swap_remove(index);
         chosen.push(*traits);
-        invited.extend(is_new.then_some(*id));
+        if is_new {
+            invited.push(*id);
+        }
     }
     invited
 }
@@ -88,7 +90,9 @@ mod tests {
     #[test]
     fn replica_placement_picks_only_the_most_preferred_role_and_favours_distinct_machines() {
         let changed = |mut agents: Vec<Agent>, change: fn(&mut Traits)| {
-            agents.iter_mut().for_each(|(_, traits)| change(traits));
+            for (_, traits) in agents.iter_mut() {
+                change(traits);
+            }
             agents
         };
         let (members, volunteer) = (agents(9, &[0; 5], true), agents(1, &[0], false));

@@ -113,7 +113,9 @@ impl Call {
                         bytes.put_u8(1);
                         put(&mut bytes, prefix.as_bytes());
                         bytes.put_u8(after.is_some().into());
-                        after.iter().for_each(|after| put(&mut bytes, after.as_bytes()));
+                        for after in after.iter() {
+                            put(&mut bytes, after.as_bytes());
+                        }
                     }
                     View::Locks => bytes.put_u8(2),
                 }
@@ -140,7 +142,9 @@ impl Call {
                 put(&mut bytes, prefix.as_bytes());
                 bytes.put_u64_le(*snapshot);
                 bytes.put_u8(after.is_some().into());
-                after.iter().for_each(|after| put(&mut bytes, after.as_bytes()));
+                for after in after.iter() {
+                    put(&mut bytes, after.as_bytes());
+                }
             }
             Self::Changes { prefix, after } => {
                 bytes.put_u8(6);
@@ -252,7 +256,9 @@ impl Answer {
                 bytes.put_u8(6);
                 bytes.put_u64_le(until.0);
                 count(&mut bytes, revisions.len());
-                revisions.iter().for_each(|(at, events)| put_events(&mut bytes, *at, events));
+                for (at, events) in revisions.iter() {
+                    put_events(&mut bytes, *at, events);
+                }
             }
             Self::Compacted => bytes.put_u8(7),
             Self::Challenge(token) => {
@@ -317,7 +323,9 @@ impl Answer {
 fn put_sessions(bytes: &mut BytesMut, sessions: &[u64]) {
     let sessions = sessions.get(..SESSIONS_MAX).unwrap_or(sessions);
     count(bytes, sessions.len());
-    sessions.iter().for_each(|session| bytes.put_u64_le(*session));
+    for session in sessions.iter() {
+        bytes.put_u64_le(*session);
+    }
 }
 
 fn sessions(from: &mut &[u8]) -> Option<Vec<u64>> {

@@ -263,7 +263,9 @@ impl Server {
             Call::Alive(sessions) => {
                 for session in sessions {
                     let known = self.sessions.get_mut(&(caller, *session));
-                    known.into_iter().for_each(|(_, renewed)| *renewed = now);
+                    if let Some((_, renewed)) = known {
+                        *renewed = now;
+                    }
                 }
             }
             _ => (),

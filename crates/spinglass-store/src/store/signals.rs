@@ -70,7 +70,9 @@ impl Signals {
             watchers.range::<str, _>((Bound::Unbounded, bound)).next_back()
         {
             bound = if key.starts_with(prefix) {
-                slots.iter().for_each(|slot| slot.mark(revision.0));
+                for slot in slots.iter() {
+                    slot.mark(revision.0);
+                }
                 Bound::Excluded(prefix)
             } else {
                 let common = key.chars().zip(prefix.chars()).take_while(|(a, b)| a == b);
@@ -82,7 +84,9 @@ impl Signals {
     /// Wakes all tasks waiting on the replica, after its whole state was replaced or it has
     /// stopped.
     pub(super) fn on_everything(&self) {
-        self.watchers().values().flatten().for_each(|slot| slot.mark(1));
+        for slot in self.watchers().values().flatten() {
+            slot.mark(1);
+        }
         self.locks.send_replace(());
         self.identity.notify_one();
         self.timers.notify_one();

@@ -228,7 +228,9 @@ impl Snapshot {
             bytes += size(pair);
             let (value, ttl) = (Some(entry.value.clone()), entry.lasts);
             let change = KeyChange { key: key.clone(), expected: None, value, lasts: ttl };
-            batches.last_mut().into_iter().for_each(|batch| batch.push(change.clone()));
+            if let Some(batch) = batches.last_mut() {
+                batch.push(change.clone());
+            }
         }
         batches
     }

@@ -264,7 +264,9 @@ impl State {
             Extended::Renew(numbers) => {
                 let Renewal { mut sessions, lease } = Renewal::decode(numbers);
                 sessions.retain(|session| self.sessions.contains_key(session));
-                sessions.iter().for_each(|it| self.renew(*it, lease.unwrap_or(Lease::BASE)));
+                for it in sessions.iter() {
+                    self.renew(*it, lease.unwrap_or(Lease::BASE));
+                }
                 return Changed::Renewed(sessions);
             }
             Extended::DeletePrefix(prefix) => {
@@ -279,10 +281,16 @@ impl State {
             Extended::Freeze(keepers) => identity.freeze(keepers),
             Extended::Thaw => identity.frozen = None,
             Extended::GiveWay(rival) => identity.give_way(rival),
-            Extended::Dismiss => identity.absorbed.iter_mut().for_each(|it| it.is_alarming = false),
+            Extended::Dismiss => {
+                for it in identity.absorbed.iter_mut() {
+                    it.is_alarming = false;
+                }
+            }
             Extended::Absorb { stores, floor } => {
                 let is_news = stores.first().is_none_or(|first| identity.find(first.id).is_none());
-                stores.into_iter().for_each(|former| identity.absorb(former));
+                for former in stores {
+                    identity.absorb(former);
+                }
                 let step = floor.saturating_add(1).saturating_sub(self.applied.0);
                 identity.base = identity.base.saturating_add(step);
                 self.applied.0 += step;
@@ -429,7 +437,9 @@ impl State {
         if matches!(changed, Changed::Done(_)) {
             self.record(events);
         } else {
-            former.into_iter().rev().for_each(|(key, entry)| drop(self.put(&key, entry)));
+            for (key, entry) in former.into_iter().rev() {
+                drop(self.put(&key, entry));
+            }
         }
         changed
     }
@@ -467,7 +477,9 @@ impl State {
             }
             self.signals.on_key(key, self.applied);
         }
-        self.identity.iter_mut().for_each(|identity| identity.writes += 1);
+        for identity in self.identity.iter_mut() {
+            identity.writes += 1;
+        }
         self.history.push(self.applied, events);
         self.signals.changed.send_replace(self.applied);
     }

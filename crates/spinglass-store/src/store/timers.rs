@@ -91,7 +91,9 @@ impl Timers {
         }
         let due = self.by_deadline.iter().take_while(|(deadline, _)| *deadline <= self.now_ms);
         let fired: Vec<Timer> = due.map(|(_, timer)| timer.clone()).collect();
-        fired.iter().for_each(|timer| self.cancel(timer));
+        for timer in fired.iter() {
+            self.cancel(timer);
+        }
         fired
     }
 }

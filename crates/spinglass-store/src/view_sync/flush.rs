@@ -206,7 +206,9 @@ impl Flush {
     pub(super) fn on_skip(&mut self) {
         self.notes.clear();
         for stay in std::mem::take(&mut self.stays) {
-            stay.held.iter().for_each(|(.., message)| self.forget(message));
+            for (.., message) in stay.held.iter() {
+                self.forget(message);
+            }
             self.emit(SynchronousEvent::Skipped);
         }
     }
@@ -223,7 +225,9 @@ impl Flush {
         } else if kind == REPORT && ending.missing.remove(&from) {
             while let (Ok(index), Ok(count)) = (note.try_get_u16_le(), note.try_get_u64_le()) {
                 let cut = ending.cut.get_mut(usize::from(index));
-                cut.into_iter().for_each(|cut| *cut = count.max(*cut));
+                if let Some(cut) = cut {
+                    *cut = count.max(*cut);
+                }
             }
             if !std::mem::replace(&mut ending.has_reports, true) {
                 ending.due = now + REPORT_WITHIN;
@@ -300,7 +304,9 @@ impl Flush {
                 return self.stays.push_front(stay);
             }
             let next = self.stays.front().map(|next| next.view.clone());
-            next.into_iter().for_each(|view| self.emit(SynchronousEvent::View(view)));
+            if let Some(view) = next {
+                self.emit(SynchronousEvent::View(view));
+            }
         }
     }
 

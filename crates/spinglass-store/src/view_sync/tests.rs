@@ -89,7 +89,9 @@ impl World {
                 let link = self.links.entry((from, at)).or_default();
                 if self.rng.index(8) == 0 {
                     let count = self.rng.index(link.len() + 1);
-                    link.drain(..count).for_each(|(tag, it)| member.on_message(self.now, tag, it));
+                    for (tag, it) in link.drain(..count) {
+                        member.on_message(self.now, tag, it);
+                    }
                 }
             }
             let until = next + self.rng.index(self.log.len() - next + 1);
@@ -128,7 +130,9 @@ fn run(seed: u64) -> (World, Option<usize>) {
     world.change();
     for joiner in 3..MEMBERS {
         for dies in [false, true] {
-            (0..world.rng.index(60)).for_each(|_| world.tick(30));
+            for _ in 0..world.rng.index(60) {
+                world.tick(30);
+            }
             if let Some(sleeper) = sleeper {
                 world.asleep_until[sleeper] = world.now + TICK * world.rng.index(300) as u32;
             }
@@ -140,8 +144,12 @@ fn run(seed: u64) -> (World, Option<usize>) {
             }
         }
     }
-    (0..400).for_each(|_| world.tick(30));
-    (0..1_500).for_each(|_| world.tick(0));
+    for _ in 0..400 {
+        world.tick(30);
+    }
+    for _ in 0..1_500 {
+        world.tick(0);
+    }
     (world, sleeper)
 }
 
@@ -229,9 +237,13 @@ proptest! {
         inputs in prop::collection::vec((0..3_u64, any::<Vec<u8>>(), any::<u64>()), 0..20),
     ) {
         let (mut flush, now) = (Flush::new(id(0)), Duration::ZERO);
-        (1..=2).for_each(|number| flush.on_view(now, view(number, 0..2)));
+        for number in 1..=2 {
+            flush.on_view(now, view(number, 0..2));
+        }
         for (view, mut rest, number) in inputs {
-            rest.iter_mut().take(3).for_each(|byte| *byte %= 2);
+            for byte in rest.iter_mut().take(3) {
+                *byte %= 2;
+            }
             flush.on_note(now, id(1), &[&view.to_le_bytes()[..], &rest].concat());
             let message = SynchronousMessage { from: id(1), payload: rest.into() };
             flush.on_message(now, Tag { view, number: number >> 1 }, message);

@@ -135,7 +135,9 @@ pub(super) fn bloom(
         }
         let filter = filter.get_or_insert_with(|| {
             let mut filter = vec![0; bits / 8 + 1];
-            filter.iter_mut().take(1).for_each(|tag| *tag = BLOOM_TAG);
+            for tag in filter.iter_mut().take(1) {
+                *tag = BLOOM_TAG;
+            }
             filter
         });
         if let Value::Bytes(bytes) = value
@@ -192,7 +194,9 @@ mod tests {
 
     fn sketch(values: core::ops::Range<i64>) -> Sketch {
         let mut sketch = Sketch { registers: Box::new([0; REGISTERS]) };
-        values.for_each(|value| sketch.add(hash(&Value::Int(value), &mut Vec::new())));
+        for value in values {
+            sketch.add(hash(&Value::Int(value), &mut Vec::new()));
+        }
         sketch
     }
 

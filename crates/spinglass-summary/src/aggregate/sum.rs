@@ -179,7 +179,9 @@ mod tests {
 
     fn sum(numbers: &[f64]) -> Value {
         let mut sum = Sum::default();
-        numbers.iter().for_each(|number| sum.add(Number::Float(*number)));
+        for number in numbers.iter() {
+            sum.add(Number::Float(*number));
+        }
         sum.value()
     }
 

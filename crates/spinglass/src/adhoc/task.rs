@@ -63,7 +63,9 @@ pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
         let wait = shared.with(|node, now| {
             node.handle_timeout(now);
             while let Some(datagram) = node.poll_transmit(now) {
-                carriers.iter_mut().for_each(|carrier| carrier.send(&datagram));
+                for carrier in carriers.iter_mut() {
+                    carrier.send(&datagram);
+                }
             }
             node.poll_timeout().since(now)
         });
@@ -75,7 +77,9 @@ pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
                 let _ = shared.with(|node, now| node.handle_datagram(now, &mut buffer[..length]));
             },
             _ = beats.tick() => {
-                carriers.iter_mut().for_each(Carrier::follow_interface);
+                for carrier in &mut carriers {
+                    carrier.follow_interface();
+                }
                 count = (count + 1) % JUDGED_BEATS;
                 if count == 0 {
                     diagnosis.update(&shared, &mut carriers);

@@ -114,7 +114,9 @@ impl Discovery {
     pub(super) fn narrowed(&self) -> Self {
         let mut narrowed = self.clone();
         let open = narrowed.holders.values_mut().filter(|it| it.call == Call::Open);
-        open.for_each(|holder| holder.call = Call::Due);
+        for holder in open {
+            holder.call = Call::Due;
+        }
         narrowed
     }
 
@@ -263,7 +265,9 @@ mod tests {
 
     fn with_holders(count: u8) -> Discovery {
         let mut discovery = Discovery::new(0);
-        (0..count).for_each(|it| discovery.on_message(MemberId([it; 16]), &"a".into(), REACH, 100));
+        for it in 0..count {
+            discovery.on_message(MemberId([it; 16]), &"a".into(), REACH, 100);
+        }
         discovery
     }
 

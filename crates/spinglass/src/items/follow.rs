@@ -243,7 +243,9 @@ impl Follows {
                 unused.push(pattern.clone());
             }
         }
-        unused.iter().for_each(|pattern| self.end(pattern, replica));
+        for pattern in unused.iter() {
+            self.end(pattern, replica);
+        }
     }
 
     /// Returns a topic pattern for which a request for other replicas' digests is now due.

@@ -122,7 +122,9 @@ impl Message {
                 out.put(&to.0);
                 out.put_u64(*start);
                 out.put_varint(*bytes);
-                buckets.iter().for_each(|hash| out.put_u64(*hash));
+                for hash in buckets.iter() {
+                    out.put_u64(*hash);
+                }
             }
             Self::PageEnd(PageEnd { topic, publisher, requester, start, next, bytes }) => {
                 out.put_u8(PAGE_END);

@@ -269,8 +269,11 @@ impl World {
 
     fn answer(&mut self, Answer { to: (at, incarnation), request, result }: Answer) {
         if self.members[at].replica.local.incarnation == incarnation {
-            let result =
-                result.map(|it| it.into_iter().for_each(|it| self.deliver(at, request.to, it)));
+            let result = result.map(|it| {
+                for it in it {
+                    self.deliver(at, request.to, it);
+                }
+            });
             let now = self.now(at);
             self.members[at].replica.on_call_end(&(request.topic, request.publisher), result, now);
         }
@@ -283,7 +286,9 @@ impl World {
                 self.deliver(to, from, message);
             }
             while let Some(due) = self.answers.first_entry().filter(|it| *it.key() <= self.ms) {
-                due.remove().into_iter().for_each(|answer| self.answer(answer));
+                for answer in due.remove() {
+                    self.answer(answer);
+                }
             }
             for at in 0..self.members.len() {
                 let now = self.now(at);
@@ -301,7 +306,9 @@ impl World {
 
     fn heal(&mut self) {
         self.loss_ppm = 0;
-        self.members.iter_mut().for_each(|member| (member.side, member.skew_ms) = (0, 0));
+        for member in self.members.iter_mut() {
+            (member.side, member.skew_ms) = (0, 0);
+        }
     }
 
     fn is_complete(&self, at: usize) -> bool {
@@ -442,7 +449,9 @@ fn a_deletion_after_a_restart_reaches_a_member_that_was_away_for_days() {
     world.write(0, 0, Some(168 * HOUR_MS)).unwrap();
     world.run(1_000);
     world.members[2].side = 1;
-    [0, 1].into_iter().for_each(|at| world.restart(at, None));
+    for at in [0, 1] {
+        world.restart(at, None);
+    }
     world.write(0, 0, None).unwrap();
     world.run(1_000);
     world.ms += 167 * HOUR_MS;
@@ -482,7 +491,9 @@ async fn a_publisher_keeps_the_tombstone_of_its_last_item_until_the_ttl_expires(
 /// the next `seconds` as they catch up.
 fn refetch(world: &mut World, members: usize, seconds: u64) -> usize {
     world.run(10_000);
-    (0..members).for_each(|at| world.restart(at, None));
+    for at in 0..members {
+        world.restart(at, None);
+    }
     world.sent.clear();
     world.run(seconds * 1_000);
     world.assert_converged();
@@ -508,7 +519,9 @@ fn an_item_reader_on_a_250_kbit_link_fetches_each_record_about_once() {
 fn item_replicas_that_restart_together_share_multicast_fetch_responses() {
     for uses_topics in [false, true] {
         let mut world = World { uses_topics, ..World::new(1, 11, Limits::DEFAULT) };
-        (0..3_000).for_each(|key| world.write(10, key, Some(HOUR_MS)).unwrap());
+        for key in 0..3_000 {
+            world.write(10, key, Some(HOUR_MS)).unwrap();
+        }
         let sent = refetch(&mut world, 10, 10);
         assert!(sent < 6_000, "{sent} records");
     }
@@ -557,10 +570,14 @@ fn a_replica_rejects_item_versions_older_than_those_listed_in_a_checkpoint() {
 #[test]
 fn a_restarted_publisher_recovers_its_earlier_items_while_it_keeps_writing() {
     let mut world = World::new(1, 4, Limits::DEFAULT);
-    (1..500).for_each(|key| world.write(0, key, Some(HOUR_MS)).unwrap());
+    for key in 1..500 {
+        world.write(0, key, Some(HOUR_MS)).unwrap();
+    }
     world.run(1_000);
     world.restart(0, None);
-    (1_000..2_000).for_each(|key| world.write(0, key, None).unwrap());
+    for key in 1_000..2_000 {
+        world.write(0, key, None).unwrap();
+    }
     for _ in 0..200 {
         world.write(0, 0, Some(HOUR_MS)).unwrap();
         world.run(TICK_MS);
@@ -592,7 +609,9 @@ fn an_item_index_at_its_memory_limit_reports_incomplete_until_items_are_deleted(
     let limits = Limits { items: 20, index_bytes: 14_000, garbage_bytes: 500, ..Limits::DEFAULT };
     let mut world = World::new(1, 2, limits);
     for at in [0, 1] {
-        (0..20).for_each(|key| world.write(at, key, Some(HOUR_MS)).unwrap());
+        for key in 0..20 {
+            world.write(at, key, Some(HOUR_MS)).unwrap();
+        }
         assert_eq!(world.write(at, 20, Some(HOUR_MS)), Err(ItemError::Quota));
     }
     world.run(60_000);
@@ -600,7 +619,9 @@ fn an_item_index_at_its_memory_limit_reports_incomplete_until_items_are_deleted(
     world.write(0, 0, Some(HOUR_MS)).unwrap();
     world.write(0, 0, None).unwrap();
     assert_eq!(world.write(0, 20, Some(HOUR_MS)), Err(ItemError::Full));
-    (0..20).for_each(|key| world.write(0, key, None).unwrap());
+    for key in 0..20 {
+        world.write(0, key, None).unwrap();
+    }
     world.run(60_000);
     world.assert_converged();
     assert!(world.is_complete(0) && world.is_complete(1));
@@ -617,7 +638,9 @@ fn idle_anti_entropy_traffic_does_not_grow_with_the_number_of_item_replicas() {
 #[test]
 fn damaged_item_replication_messages_are_rejected_or_round_trip() {
     let mut world = World::new(1, 2, Limits { garbage_bytes: 0, ..Limits::DEFAULT });
-    (0..4).for_each(|key| world.write(0, key, (key > 1).then_some(HOUR_MS)).unwrap());
+    for key in 0..4 {
+        world.write(0, key, (key > 1).then_some(HOUR_MS)).unwrap();
+    }
     world.run(1_000);
     world.restart(1, None);
     world.run(8_000);

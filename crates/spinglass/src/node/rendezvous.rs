@@ -105,7 +105,9 @@ async fn probe_seeds(
             let _turn = shared.path_question.lock().await;
             let question = PathQuestion { number, task: Task::Look };
             let probe = shared.act(move |driver, now| {
-                seeds.into_iter().for_each(|seed| driver.ask_path(now, seed, question));
+                for seed in seeds {
+                    driver.ask_path(now, seed, question);
+                }
             });
             probe.await?;
         }

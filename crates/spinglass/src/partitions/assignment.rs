@@ -209,7 +209,9 @@ impl Assignment {
     pub(super) fn restored(&self) -> Self {
         let mut restored = Self { number: 0, ..self.clone() };
         let serving = restored.partitions.iter_mut().flatten().filter(|part| part.1.may_serve());
-        serving.for_each(|part| part.1 = Role::Releasing);
+        for part in serving {
+            part.1 = Role::Releasing;
+        }
         restored
     }
 
@@ -222,7 +224,9 @@ impl Assignment {
         self.servers.remove(slot);
         for parts in &mut self.partitions {
             parts.retain(|(server, _)| *server != slot);
-            parts.iter_mut().filter(|part| part.0 > slot).for_each(|part| part.0 -= 1);
+            for part in parts.iter_mut().filter(|part| part.0 > slot) {
+                part.0 -= 1;
+            }
         }
     }
 }

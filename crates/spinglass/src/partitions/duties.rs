@@ -92,7 +92,9 @@ impl Duties {
     /// Marks all served partitions as uncertain after the lease expires. Others may have owned them
     /// meanwhile, so each must be owned again or released.
     pub(super) fn lapse(&mut self) {
-        self.served.values_mut().for_each(|is_sure| *is_sure = false);
+        for is_sure in self.served.values_mut() {
+            *is_sure = false;
+        }
     }
 
     /// Whether the assignment lets this server serve a partition.

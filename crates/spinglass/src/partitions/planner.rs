@@ -193,7 +193,9 @@ impl<'a> Round<'a> {
             _ => !needs_data,
         };
         let next = target.iter().copied().chain(parts.iter().map(|part| part.0)).find(may_own);
-        next.into_iter().for_each(|server| set(parts, server, Role::Taking));
+        if let Some(server) = next {
+            set(parts, server, Role::Taking);
+        }
     }
 
     /// Moves one partition a step towards its `target` servers: starts a copy, begins an ownership
@@ -225,7 +227,9 @@ impl<'a> Round<'a> {
             }
         } else if target.first() == Some(&owner) && target.iter().all(has_it) {
             let surplus = parts.iter_mut().filter(|(server, _)| !target.contains(server));
-            surplus.for_each(|(_, role)| *role = Role::Dropping);
+            for (_, role) in surplus {
+                *role = Role::Dropping;
+            }
         }
     }
 

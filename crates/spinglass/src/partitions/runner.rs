@@ -294,9 +294,17 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
                     && is_assigned == Some(true)
                     && self.known.borrow().lapses == lapses
         };
-        self.duties.send_modify(|all| all.iter_mut().for_each(|all| all.begin(&duty)));
+        self.duties.send_modify(|all| {
+            for all in all.iter_mut() {
+                all.begin(&duty);
+            }
+        });
         if self.run_while(duty, is_wanted).await && is_wanted() {
-            self.duties.send_modify(|all| all.iter_mut().for_each(|all| all.end(&duty)));
+            self.duties.send_modify(|all| {
+                for all in all.iter_mut() {
+                    all.end(&duty);
+                }
+            });
         }
     }
 

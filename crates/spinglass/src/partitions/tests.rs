@@ -114,7 +114,9 @@ impl World {
         let (mut plan, instances) = (self.stored.clone(), self.instances());
         self.planner.plan(self.now, &mut plan, &instances);
         self.write(&plan);
-        (0..self.machines.len()).for_each(|at| self.work(at));
+        for at in 0..self.machines.len() {
+            self.work(at);
+        }
     }
 
     fn work(&mut self, at: usize) {
@@ -206,7 +208,9 @@ fn at_most_one_server_serves_each_partition_under_random_failures() {
         let mut world = World::new(seed, Layout { partitions: 8, copies, has_data, ..PLAIN });
         for _ in 0..30 {
             world.disturb(rng);
-            (0..rng.index(40)).for_each(|_| world.tick());
+            for _ in 0..rng.index(40) {
+                world.tick();
+            }
         }
         for machine in &mut world.machines {
             (machine.is_cut, machine.health) = (false, Health::Passing);
@@ -234,7 +238,9 @@ fn a_partition_whose_only_copy_is_down_has_no_owner_until_that_server_is_removed
     world.settle(|_| ());
     let held = world.machines[0].serves.clone();
     world.machines[0].is_cut = true;
-    (0..8000).for_each(|_| world.tick());
+    for _ in 0..8000 {
+        world.tick();
+    }
     assert!(!held.is_empty() && held.iter().all(|it| world.stored.owner(*it).is_none()));
     world.stored.forget(world.stored.slot_of("/n:0").unwrap());
     world.terms.clear();

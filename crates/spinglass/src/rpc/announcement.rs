@@ -86,7 +86,9 @@ impl Announcements {
         let now = cx.now;
         self.asked.retain(|&(member, entry), &mut (address, until)| {
             let is_known = directory.has(member, entry);
-            cx.out.extend(is_known.then(|| ((member, address), packet(Kind::Known, entry))));
+            if is_known {
+                cx.out.push(((member, address), packet(Kind::Known, entry)));
+            }
             !is_known && now < until
         });
         self.rounds.retain(|entry, Round { unasked, open, until }| {

@@ -231,7 +231,9 @@ impl Advert {
     /// which query results lack.
     pub(super) fn encode(id: MemberId, entries: &BTreeSet<Entry>) -> Value {
         let mut out = id.0.to_vec();
-        entries.iter().for_each(|entry| entry.encode(&mut out));
+        for entry in entries.iter() {
+            entry.encode(&mut out);
+        }
         if entries.is_empty() { Value::Null } else { Value::Bytes(out.into()) }
     }
 

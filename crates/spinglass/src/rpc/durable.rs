@@ -180,11 +180,15 @@ impl Dispatcher<'_> {
             tokio::select! {
                 biased;
                 _ = ends.recv_many(&mut offsets, OPEN_MAX) => {
-                    offsets.drain(..).for_each(|offset| self.on_ended(offset));
+                    for offset in offsets.drain(..) {
+                        self.on_ended(offset);
+                    }
                 }
                 result = self.reader.next_batch(&mut events), if self.unoffered.is_empty() => {
                     result?;
-                    events.drain(..).for_each(|event| self.on_event(event));
+                    for event in events.drain(..) {
+                        self.on_event(event);
+                    }
                 }
                 () = env::sleep(RECHECK) => (),
             }

@@ -135,7 +135,9 @@ impl Service {
         state.is_changed = true;
         let task = state.task.take();
         drop(state);
-        task.into_iter().for_each(Waker::wake);
+        if let Some(waker) = task {
+            waker.wake();
+        }
         result
     }
 
@@ -166,7 +168,9 @@ impl Service {
         let mut state = self.lock();
         (state.is_closed, state.task) = (true, None);
         state.callers.clear();
-        std::mem::take(&mut state.workers).into_values().for_each(Waker::wake);
+        for waker in std::mem::take(&mut state.workers).into_values() {
+            waker.wake();
+        }
     }
 
     /// Updates the worker directory from the membership table, and queues the messages that were
@@ -186,7 +190,9 @@ impl Service {
         for notice in &notices {
             state.jobs.groups.learn(*notice, unix_ms() / 1000);
         }
-        directory.into_iter().for_each(|directory| client.set_directory(directory, now));
+        if let Some(directory) = directory {
+            client.set_directory(directory, now);
+        }
         let is_due = now >= state.review_at;
         if is_changed || is_due || !notices.is_empty() {
             state.jobs.update_groups(client, state.is_starting);
@@ -406,7 +412,9 @@ impl State {
             }
         }
         while let Some(id) = server.woken.pop_first() {
-            self.workers.remove(&id).into_iter().for_each(Waker::wake);
+            if let Some(waker) = self.workers.remove(&id) {
+                waker.wake();
+            }
         }
         if std::mem::take(&mut self.is_publisher_waiting) {
             shared.inbox.wake_publishers();

@@ -33,7 +33,9 @@ impl Service {
     pub(crate) async fn drain(&self, limit: Duration) -> Duration {
         let (started, is_durable) = self.change(|state, now| {
             let server = &mut state.endpoint.server;
-            server.worker_ids().into_iter().for_each(|id| server.return_jobs(id, now));
+            for id in server.worker_ids() {
+                server.return_jobs(id, now);
+            }
             // No later process could find more groups for its messages.
             state.is_starting &= state.jobs.is_durable();
             (now, state.jobs.is_durable())

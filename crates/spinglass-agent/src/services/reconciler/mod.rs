@@ -166,7 +166,9 @@ impl Reconciler {
                 return Err(RegistryError::Declared(file.clone()));
             }
         }
-        keys.iter().for_each(|key| self.withdraw(key));
+        for key in keys.iter() {
+            self.withdraw(key);
+        }
         // There may be room for more now.
         self.apply_files();
         Ok(keys)
@@ -201,7 +203,9 @@ impl Reconciler {
 
     fn mark(&mut self, keys: &[Key], change: impl Fn(&mut Marks)) {
         for key in keys {
-            self.instances.get_mut(key).into_iter().for_each(|it| it.mark(&change));
+            if let Some(it) = self.instances.get_mut(key) {
+                it.mark(&change);
+            }
         }
     }
 
@@ -245,7 +249,9 @@ impl Reconciler {
                 }
             }
         }
-        undeclared.iter().for_each(|key| self.withdraw(key));
+        for key in undeclared.iter() {
+            self.withdraw(key);
+        }
         self.apply_files();
         if self.faults().next().is_none() {
             self.restored.clear();

@@ -101,13 +101,17 @@ impl World {
             }
             2 => Some((path, Err("line 1: invalid".into()))),
             3 | 4 => {
-                content.iter_mut().for_each(|it| it.1.weight = draw(rng).1.weight);
+                for it in content.iter_mut() {
+                    it.1.weight = draw(rng).1.weight;
+                }
                 Some((path, Ok(content)))
             }
             _ => {
                 let new = draw(rng);
                 content.retain(|it| (&it.0, it.1.port) != (&new.0, new.1.port));
-                content.extend((rng.index(4) > 0).then_some(new));
+                if rng.index(4) > 0 {
+                    content.push(new);
+                }
                 Some((path, Ok(content)))
             }
         };
@@ -147,7 +151,9 @@ impl World {
             11 => {
                 self.has_failed.insert(key.clone());
                 self.outages.remove(&key);
-                self.outages.extend((rng.index(3) > 0).then(|| (key, format!("{:?}", self.now))));
+                if rng.index(3) > 0 {
+                    self.outages.insert(key, format!("{:?}", self.now));
+                }
             }
             _ => self.restart(SECOND * rng.below(20) as u32),
         }
@@ -197,10 +203,9 @@ impl World {
     fn run(&mut self, time: Duration) {
         let end = self.now + time;
         loop {
-            self.reconciler
-                .step(self.now)
-                .into_iter()
-                .for_each(|(key, it)| self.carry_out(key, it));
+            for (key, it) in self.reconciler.step(self.now) {
+                self.carry_out(key, it);
+            }
             let result = self.results.keys().next().map(|(at, _)| *at);
             let next = result.into_iter().chain(self.reconciler.deadline()).min();
             let Some(next) = next.filter(|next| *next <= end) else { break };

@@ -239,7 +239,9 @@ async fn explain(Target { address, client }: &Target) -> Result<Explanation> {
         orders: Vec::new(),
         complete: evidence.1 && orders.1,
     };
-    why.bans.iter_mut().for_each(|bans| bans.retain(|ban| ban.address == why.address));
+    for bans in why.bans.iter_mut() {
+        bans.retain(|ban| ban.address == why.address);
+    }
     for item in evidence.0.iter().chain(&orders.0) {
         let Some((_, content)) = items::decode(item).filter(|it| it.0 == *address) else {
             continue;
@@ -336,7 +338,11 @@ fn show_explanation(why: &Explanation) -> String {
     });
     let row = |it: &Order| vec![it.order.name().into(), it.machine.clone(), show_time(it.given_ms)];
     let orders: Vec<_> = why.orders.iter().map(row).collect();
-    parts.extend((!orders.is_empty()).then(|| table(&["order", "given by", "at"], &orders)));
-    parts.extend((!why.complete).then(|| format!("{INCOMPLETE}\n")));
+    if !orders.is_empty() {
+        parts.push(table(&["order", "given by", "at"], &orders));
+    }
+    if !why.complete {
+        parts.push(format!("{INCOMPLETE}\n"));
+    }
     parts.join("\n")
 }

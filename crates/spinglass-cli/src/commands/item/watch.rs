@@ -72,7 +72,9 @@ impl Matches {
             }
             _ => (),
         }
-        lines.extend(self.printed.is_none().then_some(update));
+        if self.printed.is_none() {
+            lines.push(update);
+        }
         lines
     }
 

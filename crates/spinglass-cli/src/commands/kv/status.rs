@@ -88,7 +88,9 @@ impl StoreStatus {
         if self.keepers > 0 {
             rows.push(("members", self.members.to_string()));
             rows.push(("kept", self.storage()));
-            rows.extend((self.machines > 0).then(|| ("machines", self.machines.to_string())));
+            if self.machines > 0 {
+                rows.push(("machines", self.machines.to_string()));
+            }
             if !failing.is_empty() {
                 rows.push(("failing", plain(&failing.join(", ")).into_owned()));
             }

@@ -104,7 +104,9 @@ fn kill_descendants(inherited: &[Pid]) {
         if left.is_empty() {
             return;
         }
-        left.iter().for_each(|process| process.signal(Signal::KILL));
+        for process in left.iter() {
+            process.signal(Signal::KILL);
+        }
         std::thread::sleep(KILL_INTERVAL);
     }
 }

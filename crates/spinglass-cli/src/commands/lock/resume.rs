@@ -90,7 +90,9 @@ pub(super) fn follow(
         let mut agent = Channel::new(connection);
         loop {
             while let Some(answer) = agent.next() {
-                holding.event_of(answer, agent.socket()).into_iter().for_each(&report);
+                if let Some(event) = holding.event_of(answer, agent.socket()) {
+                    report(event);
+                }
             }
             if !holding.request.session.is_some_and(LockSession::is_resumable) {
                 return report(FromAgent::Ended);

@@ -330,7 +330,9 @@ impl Supervisor {
             return;
         };
         let left = tree::descendants(&[]);
-        left.iter().for_each(|process| process.signal(Signal::KILL));
+        for process in left.iter() {
+            process.signal(Signal::KILL);
+        }
         if now >= kill_at + LOCK_GRACE
             && !self.has_reported_survivors
             && let Some(Process { pid, .. }) = left.first()
@@ -350,7 +352,9 @@ impl Supervisor {
             return;
         }
         self.interrupt = Some(Interrupt { is_typed: false, ..interrupt });
-        tree::descendants(&[]).iter().for_each(|process| process.signal(interrupt.signal()));
+        for process in tree::descendants(&[]).iter() {
+            process.signal(interrupt.signal());
+        }
         self.kill_by(Instant::now() + SIGNAL_GRACE);
     }
 
@@ -380,7 +384,9 @@ impl Supervisor {
     fn terminate_by(&mut self, deadline: Instant) {
         let terminate = Interrupt { number: Signal::TERM.as_raw(), is_typed: false };
         if self.interrupt.replace(terminate).is_none_or(|last| last.number != terminate.number) {
-            tree::descendants(&[]).iter().for_each(|process| process.signal(Signal::TERM));
+            for process in tree::descendants(&[]).iter() {
+                process.signal(Signal::TERM);
+            }
         }
         self.kill_by(deadline);
     }

@@ -271,7 +271,9 @@ impl<'a> Feed<'a> {
         note("spinglass: the agent is gone: waiting for it to come back");
         // If the command's member still runs, it goes on, and brings the events that were held
         // back.
-        self.own.iter_mut().for_each(|own| own.until = None);
+        for own in self.own.iter_mut() {
+            own.until = None;
+        }
         self.held.clear();
         Vec::new()
     }

@@ -180,7 +180,9 @@ fn condition(text: &str) -> Result<String> {
 /// The agent refuses, or its socket can't be opened; the node does not start; or standard output is
 /// closed.
 pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
-    options.topics.iter().for_each(|topic| hint_if_nats_subject(topic));
+    for topic in options.topics.iter() {
+        hint_if_nats_subject(topic);
+    }
     if options.ordered {
         let Recv { topics, count, client, .. } = options;
         return while_read(ordered::recv(topics, *count, client, format)).await;

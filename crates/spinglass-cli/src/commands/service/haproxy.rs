@@ -119,7 +119,9 @@ impl Backend<'_> {
         let (mut problems, mut last) = (Problems::default(), None);
         loop {
             let outcome = self.update(&mut last).await;
-            outcome.applied.iter().for_each(|command| format.say(command));
+            for command in outcome.applied.iter() {
+                format.say(command);
+            }
             problems.set(outcome.problems, self.client).await;
             sleep(POLL_INTERVAL).await;
         }
@@ -174,7 +176,9 @@ impl Backend<'_> {
                 answer => {
                     problems.push(format!("HAProxy refuses {command:?}: {answer}"));
                     // A server with the wrong weight is better than none.
-                    refused.extend((!is_weight).then_some(server));
+                    if !is_weight {
+                        refused.push(server);
+                    }
                 }
             }
         }

@@ -204,7 +204,9 @@ mod tests {
         let more =
             json!({ "&topics": "x'4c'", "arch": "x86_64", "note": "a\n\x1b[32m", "up": true });
         let more = more.as_object().expect("a JSON object").clone();
-        usa.rows.iter_mut().for_each(|row| row.attributes.extend(more.clone()));
+        for row in usa.rows.iter_mut() {
+            row.attributes.extend(more.clone());
+        }
         usa.rows[1].name = "n2\x1b[31m".into();
         let at = |columns| tree(std::slice::from_ref(&usa), View { columns, all: false });
         let want = "/\n├─ n1 *          load 1    note a\\n\\u{1b}[32m  up true\n\

@@ -52,8 +52,12 @@ async fn take_reports(
             return Ok(());
         }
         let report: GuardReport = serde_json::from_str(&line)?;
-        report.lifted.into_iter().for_each(|(rule, address)| handle.remove_ban(rule, address));
-        report.banned.into_iter().for_each(|ban| handle.set_ban(ban));
+        for (rule, address) in report.lifted {
+            handle.remove_ban(rule, address);
+        }
+        for ban in report.banned {
+            handle.set_ban(ban);
+        }
         handle.set_counters(report.counters);
         if report.alarms != alarms {
             alarms = report.alarms;

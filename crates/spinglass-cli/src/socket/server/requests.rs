@@ -182,7 +182,9 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        std::mem::take(&mut *self.jobs()).into_values().for_each(Job::abandon);
+        for job in std::mem::take(&mut *self.jobs()).into_values() {
+            job.abandon();
+        }
     }
 }
 

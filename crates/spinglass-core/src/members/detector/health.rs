@@ -191,9 +191,13 @@ mod tests {
     fn after_silence(ticks: u32) -> Health {
         let mut health = Health::default();
         health.judge(2, 2);
-        (0..ticks.min(30)).for_each(|_| health.judge(2, 0));
+        for _ in 0..ticks.min(30) {
+            health.judge(2, 0);
+        }
         // The agents that it could not reach are gone from its table: it is alone.
-        (30..ticks).for_each(|_| health.judge(0, 0));
+        for _ in 30..ticks {
+            health.judge(0, 0);
+        }
         health.judge(1, 1);
         health
     }
@@ -208,9 +212,13 @@ mod tests {
     #[test]
     fn a_failure_detector_with_no_peers_to_probe_considers_itself_isolated() {
         let mut health = Health::default();
-        (0..30).for_each(|_| health.judge(3, 1));
+        for _ in 0..30 {
+            health.judge(3, 1);
+        }
         // The only agent that answered has left; the others are gone from the table.
-        (0..CUT_OFF_TICKS).for_each(|_| health.judge(0, 0));
+        for _ in 0..CUT_OFF_TICKS {
+            health.judge(0, 0);
+        }
         assert_eq!(health.sick, 30);
         health.judge(1, 1);
         assert_eq!(health.sick, 0);
@@ -219,12 +227,18 @@ mod tests {
     #[test]
     fn a_removed_agent_must_wait_to_rejoin_even_if_it_was_long_healthy_before() {
         let mut health = Health::default();
-        (0..100).for_each(|_| health.judge(1, 1));
-        (0..10).for_each(|_| health.judge(2, 0));
+        for _ in 0..100 {
+            health.judge(1, 1);
+        }
+        for _ in 0..10 {
+            health.judge(2, 0);
+        }
         assert!(!health.may_return(10), "it was not removed");
         health.on_removed();
         assert!(!health.may_return(10));
-        (0..20).for_each(|_| health.judge(1, 1));
+        for _ in 0..20 {
+            health.judge(1, 1);
+        }
         assert!(health.may_return(10));
     }
 
@@ -263,8 +277,12 @@ mod tests {
         let mut health = Health::default();
         health.on_removed();
         for _ in 0..10 {
-            (0..40).for_each(|_| health.judge(2, 0));
-            (0..20).for_each(|_| health.judge(1, 1));
+            for _ in 0..40 {
+                health.judge(2, 0);
+            }
+            for _ in 0..20 {
+                health.judge(1, 1);
+            }
         }
         assert_eq!((health.sick, health.well), (SICK_TICKS_MAX, 20));
     }

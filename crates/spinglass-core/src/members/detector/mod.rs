@@ -306,7 +306,9 @@ impl Detector {
         let (lost, _) = self.health.weights();
         let lost_ppm = self.health.lost_ppm();
         self.outlook.judge(any_answered, lost_ppm, table);
-        self.survey.iter_mut().for_each(|survey| survey.judge(any_answered, lost_ppm, table));
+        for survey in self.survey.iter_mut() {
+            survey.judge(any_answered, lost_ppm, table);
+        }
         let mut silent = Vec::new();
         for probe in self.probes.iter().filter(of_this) {
             if any_answered && !probe.under_suspicion {
@@ -562,7 +564,9 @@ impl Detector {
     /// Starts probing an agent or zone that another agent suspects, or checks for mass failure if
     /// this agent is not among its observers.
     pub(crate) fn on_suspicion(&mut self, subject: RowKey, from: SocketAddr, table: &Table) {
-        self.survey.iter_mut().for_each(|survey| survey.on_suspicion(subject));
+        for survey in self.survey.iter_mut() {
+            survey.on_suspicion(subject);
+        }
         if self.subjects.contains(&subject) {
             self.watch(subject).suspicion_sent = true;
         } else if table.agent(subject).is_some() {
@@ -597,7 +601,9 @@ impl Detector {
             self.on_own_verdict(cx.table);
             return Ok(());
         }
-        self.survey.iter_mut().for_each(|survey| survey.on_suspicion(verdict.subject));
+        for survey in self.survey.iter_mut() {
+            survey.on_suspicion(verdict.subject);
+        }
         if self.subjects.contains(&verdict.subject) {
             self.watch(verdict.subject).suspicion_sent = true;
         }

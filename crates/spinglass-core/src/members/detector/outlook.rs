@@ -201,7 +201,9 @@ impl Outlook {
             self.watched.remove(&zone);
             self.drops.remove(&zone);
             // Probes that are still open must not renew the suspicion.
-            self.probes.iter_mut().for_each(|probe| _ = probe.zone.take_if(|it| *it == zone));
+            for probe in self.probes.iter_mut() {
+                probe.zone.take_if(|it| *it == zone);
+            }
         }
         if self.missed.iter().any(|(missed, _)| *missed == to) {
             self.missed.retain(|(missed, _)| *missed != to);

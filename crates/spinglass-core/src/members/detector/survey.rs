@@ -203,7 +203,9 @@ impl Survey {
         // More agents may fail meanwhile.
         if self.ticks % EXTEND_TICKS == SAMPLE_TICKS + 1 && self.ticks <= FAST_TICKS {
             let others = keys(cx.table).filter(|key| *key != cx.table.own().0);
-            others.for_each(|key| _ = self.suspects.entry(key).or_default());
+            for key in others {
+                self.suspects.entry(key).or_default();
+            }
         }
         let is_slow = self.ticks > FAST_TICKS || self.is_backing_off(cx.table);
         let most = if is_slow { SLOW_PROBES_MAX } else { PROBES_MAX };

@@ -52,8 +52,12 @@ mod tests {
     fn the_oldest_learned_seed_is_evicted_and_configured_ones_stay() {
         let seed = |port| SocketAddr::from((Ipv4Addr::LOCALHOST, port));
         let mut seeds = Seeds::new(alloc::vec![seed(1)]);
-        (1..=300).for_each(|port| seeds.add(seed(port)));
-        (1..=300).for_each(|port| seeds.add(seed(port)));
+        for port in 1..=300 {
+            seeds.add(seed(port));
+        }
+        for port in 1..=300 {
+            seeds.add(seed(port));
+        }
         let all: Vec<SocketAddr> = seeds.iter().collect();
         assert_eq!(all.len(), 1 + SEEDS_MAX);
         assert_eq!(all.first(), Some(&seed(1)));

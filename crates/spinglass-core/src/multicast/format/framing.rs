@@ -225,9 +225,9 @@ impl Assembled {
         match self {
             Self::One(whole) => emit(whole),
             Self::Batch(batch) => {
-                batch.for_each(|Message { first, last, headers, payload, stamp, .. }| {
+                for Message { first, last, headers, payload, stamp, .. } in batch {
                     emit(Whole { first, last, draft: Draft { headers, payload }, stamp });
-                });
+                }
             }
         }
     }
@@ -616,7 +616,9 @@ mod tests {
 
     fn packets(messages: &[Draft], capacity: usize) -> Vec<(u16, Bytes)> {
         let mut framer = Framer::default();
-        messages.iter().for_each(|message| framer.push(message.clone(), Instant::START));
+        for message in messages.iter() {
+            framer.push(message.clone(), Instant::START);
+        }
         let mut packets = Vec::new();
         while framer.bytes() > 0 {
             let mut content = Vec::new();

@@ -28,7 +28,9 @@ pub fn sign_burst(packets: &mut [Vec<u8>], crypto: &mut dyn Crypto) {
     let leaves: Vec<&[u8]> = packets.iter().map(Vec::as_slice).collect();
     let proof = RunProof::sign(&leaves, crypto);
     for (index, packet) in packets.iter_mut().enumerate().take(BURST_PACKETS_MAX) {
-        proof.path(index).for_each(|hash| packet.put(&hash.0));
+        for hash in proof.path(index) {
+            packet.put(&hash.0);
+        }
         packet.put(&proof.signature.0);
         packet.put(&[index as u8, proof.span.count]);
     }

@@ -47,7 +47,9 @@ fn fragments(run: &HeldRun, rng: &mut Prng) -> Vec<Vec<u8>> {
         return Vec::new();
     };
     let mut bodies = alloc::vec![Vec::new(); fragments.count().into()];
-    (0..).zip(&mut bodies).for_each(|(number, body)| fragments.encode(number, Role::Leaf, body));
+    for (number, body) in (0..).zip(&mut bodies) {
+        fragments.encode(number, Role::Leaf, body);
+    }
     assert!(bodies.len() <= most && bodies.iter().all(|body| body.len() + 3 <= frame_bytes));
     bodies
 }
@@ -95,7 +97,9 @@ fn reassembly_of_corrupt_fragments_never_yields_a_malformed_packet() {
         let mut bodies = fragments(&runs[rng.index(runs.len())], &mut rng);
         let (in_all, byte) = (rng.index(45), [0, 1, 0xff, rng.index(256) as u8][rng.index(4)]);
         if in_all < 15 {
-            bodies.iter_mut().for_each(|body| body[in_all] = byte);
+            for body in bodies.iter_mut() {
+                body[in_all] = byte;
+            }
         } else if let Some(last) = bodies.last_mut() {
             let at = last.len() - 1 - rng.index(last.len().min(400));
             last[at] = byte;
@@ -126,7 +130,9 @@ fn a_receiver_temporarily_opts_out_of_fragments_after_a_reassembly_overflow_or_t
     let completes =
         |port| bodies[1..].iter().any(|it| add(&mut table, port, it).unwrap().is_some());
     assert_eq!([1, 0].map(completes), [true, false]);
-    (0..102).for_each(|_| table.on_round());
+    for _ in 0..102 {
+        table.on_round();
+    }
     assert!(!table.invites_fragments(), "the others have timed out since");
     table.on_round();
     assert!(table.invites_fragments());
@@ -147,9 +153,11 @@ fn buffered_packet_batches_behave_like_a_map_from_sequence_number_to_packet() {
             let at = rng.below(packets.len() as u64);
             match rng.index(6) {
                 0 => runs.rewind(at),
-                1 => runs.pop_first(at).iter().flat_map(HeldRun::iter).for_each(|(sequence, _)| {
-                    assert!(sequence < at && model.pop_first().unwrap().0 == sequence);
-                }),
+                1 => {
+                    for (sequence, _) in runs.pop_first(at).iter().flat_map(HeldRun::iter) {
+                        assert!(sequence < at && model.pop_first().unwrap().0 == sequence);
+                    }
+                }
                 2 => {
                     let mut is_kept =
                         |it, _| rng.index(10) as u64 <= at % 10 || model.remove(&it).is_none();

@@ -245,7 +245,9 @@ impl Zones {
 
     /// Starts afresh, since this member's own lack of contact says nothing about its zone.
     pub(super) fn reset(&mut self, now: Instant) {
-        self.0.values_mut().for_each(|watch| (watch.answered, watch.misses) = (now, 0));
+        for watch in self.0.values_mut() {
+            (watch.answered, watch.misses) = (now, 0);
+        }
     }
 
     /// The contacts to probe in this round. Each probe counts as missed until it is answered.

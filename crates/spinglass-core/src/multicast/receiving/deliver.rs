@@ -7,7 +7,7 @@ use super::delivery::Consumer;
 use crate::event::{Event, Gap};
 use crate::id::{Sequence, StreamId};
 use crate::interest::share::{Rating, Sieve};
-use crate::multicast::format::framing::{Assembled, Assembler, Contents, MessageBatch, Whole};
+use crate::multicast::format::framing::{Assembled, Contents, MessageBatch, Whole};
 use crate::multicast::history::HistoryEvent;
 use crate::multicast::streams::slot::Next;
 use crate::multicast::streams::tally::TopicTally;
@@ -82,7 +82,11 @@ impl Multicast {
                         emit_gap(consumer, Gap::new(id, Sequence(last.0), 1), cx);
                     }
                 }
-                Next::PassedOver => stream.assembler.iter_mut().for_each(Assembler::cut),
+                Next::PassedOver => {
+                    for assembler in stream.assembler.iter_mut() {
+                        assembler.cut();
+                    }
+                }
                 Next::Lost { from, packets, thinned } => {
                     cx.stats.packets_thinned += thinned;
                     let is_replay =

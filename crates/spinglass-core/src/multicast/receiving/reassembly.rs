@@ -66,7 +66,9 @@ impl Reassembly {
 
     pub(in crate::multicast) fn on_round(&mut self) {
         self.refusal_rounds = self.refusal_rounds.saturating_sub(1);
-        self.partial.iter_mut().for_each(|run| run.idle_rounds += 1);
+        for run in self.partial.iter_mut() {
+            run.idle_rounds += 1;
+        }
         if self.partial.extract_if(.., |run| run.idle_rounds >= TIMEOUT_ROUNDS).count() > 0 {
             self.on_failure();
         }
@@ -130,7 +132,9 @@ fn parse(
     let (leaves, signature) = (hash_leaves(run, crypto)?, Signature(*run.signature()));
     let proof = RunProof::new(shape.span, leaves, |_, _| edges.next(), signature, crypto);
     let (stored, _) = buffer.split_at_mut(shape.hashes_at()).1.as_chunks_mut();
-    stored.iter_mut().zip(proof.hashes_of(shape.span)).for_each(|(slot, hash)| *slot = hash.0);
+    for (slot, hash) in stored.iter_mut().zip(proof.hashes_of(shape.span)) {
+        *slot = hash.0;
+    }
     let packets = HeldRun::compact(first.sequence.0, buffer.into(), shape, round);
     Ok(Reassembled { first, packets, proof })
 }
@@ -143,7 +147,9 @@ fn hash_leaves(run: RunRef<'_>, crypto: &mut dyn Crypto) -> Result<Vec<Hash>, Ma
     let mut joined = Vec::with_capacity(HASHED_AT_ONCE.min(packets) * size);
     for start in (0..packets).step_by(HASHED_AT_ONCE) {
         joined.clear();
-        (start..packets).take(HASHED_AT_ONCE).for_each(|at| run.put_leaf(at, &mut joined));
+        for at in (start..packets).take(HASHED_AT_ONCE) {
+            run.put_leaf(at, &mut joined);
+        }
         let leaves: SmallVec<_, HASHED_AT_ONCE> = joined.chunks(size).collect();
         crypto.hash_many(Domain::Leaf, &leaves, &mut hashes);
         for (header, content) in leaves.iter().filter_map(|leaf| leaf.split_first_chunk()) {

@@ -434,8 +434,9 @@ impl Multicast {
         {
             return self.forward(first, role, run.packets() as u64, cx);
         }
-        run.iter()
-            .for_each(|(sequence, held)| self.forward(key(sequence, held.load()), role, 1, cx));
+        for (sequence, held) in run.iter() {
+            self.forward(key(sequence, held.load()), role, 1, cx);
+        }
     }
 
     /// Forwards packets along their sender's tree, before they are delivered here.

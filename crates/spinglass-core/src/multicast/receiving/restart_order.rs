@@ -53,7 +53,9 @@ impl Multicast {
         let open = open.map(|it| it.id).filter(|it| *it == id || self.keeps_order(id));
         for id in open.collect::<Vec<_>>() {
             self.resolve_start(id, u64::MAX, cx);
-            self.streams.peek_mut(&id).into_iter().for_each(Stream::give_up_all);
+            if let Some(stream) = self.streams.peek_mut(&id) {
+                stream.give_up_all();
+            }
             self.deliver(id, cx);
         }
     }

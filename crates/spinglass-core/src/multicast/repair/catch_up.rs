@@ -53,7 +53,9 @@ impl Multicast {
     pub(in crate::multicast) fn note_sleep(&mut self, round: u32) {
         let slept = u16::try_from(round.saturating_sub(self.round + 1)).unwrap_or(u16::MAX);
         if slept > 0 {
-            self.streams.active_mut().for_each(|stream| stream.slept(slept));
+            for stream in self.streams.active_mut() {
+                stream.slept(slept);
+            }
             // Bufferers that this member has asked lately hold packets for longer.
             let was_in_order = self.catch_up.is_in_order(self.round);
             let longest = u32::from(self.config.give_up_rounds_max);
@@ -88,7 +90,9 @@ impl Multicast {
     pub(in crate::multicast) fn hold_longer(&mut self, is_awaited: impl Fn(&StreamId) -> bool) {
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         let streams = self.streams.active_mut().filter(|stream| is_awaited(&stream.id));
-        streams.for_each(|stream| stream.awaited_until = until);
+        for stream in streams {
+            stream.awaited_until = until;
+        }
     }
 
     /// Whether other members' streams carry more bytes per round than half of the normal budget for

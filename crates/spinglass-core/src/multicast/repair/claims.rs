@@ -184,7 +184,9 @@ impl Claims {
 
     fn drop_some(&mut self) {
         let mut opened = BTreeMap::new();
-        self.claims.values().for_each(|claim| *opened.entry(claim.opener).or_insert(0_u32) += 1);
+        for claim in self.claims.values() {
+            *opened.entry(claim.opener).or_insert(0_u32) += 1;
+        }
         let most = opened.into_iter().max_by_key(|(_, count)| *count).map(|(opener, _)| opener);
         let mut left = DROPPED_AT_ONCE;
         self.claims.retain(|stream, claim| {

@@ -84,7 +84,9 @@ impl Multicast {
     pub(crate) fn on_solicit_due(&mut self, cx: &mut Cx<'_>) {
         let mut next = self.solicit_claims(cx);
         if !self.config.solicit_on_arrival {
-            next.into_iter().for_each(|next| cx.timers.set_earlier(Timer::Solicit, next));
+            if let Some(next) = next {
+                cx.timers.set_earlier(Timer::Solicit, next);
+            }
             return;
         }
         let holed = |stream: &&Stream| !stream.holes().is_empty();
@@ -364,7 +366,9 @@ impl Multicast {
         for sequence in falling {
             let load = |address: &SocketAddr| requests.get(address).map_or(0, Vec::len);
             let bufferer = self.choose_bufferer(id, sequence, spared, load, cx);
-            bufferer.into_iter().for_each(|to| requests.entry(to).or_default().push(sequence));
+            if let Some(to) = bufferer {
+                requests.entry(to).or_default().push(sequence);
+            }
             whom.push((sequence, bufferer.or_else(|| self.solicit_anybody(id, &[sequence], cx))));
         }
         for (to, falling) in requests {
@@ -472,6 +476,8 @@ impl Multicast {
     /// Resets the count of unanswered requests of the member `from`, which has sent a repair.
     pub(in crate::multicast) fn note_answer(&mut self, from: MemberId, cx: &Cx<'_>) {
         let address = cx.members.address_of(from);
-        address.into_iter().for_each(|address| self.peers.answered(address));
+        if let Some(address) = address {
+            self.peers.answered(address);
+        }
     }
 }

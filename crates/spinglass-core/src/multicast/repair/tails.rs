@@ -223,17 +223,17 @@ impl Multicast {
         while let Some((due, id)) = pop_due(&mut self.tails.quick, cx.now) {
             let Some(recipients) = self.recipients(id, due, cx) else { continue };
             if recipients.len() <= self.tails.singles_left as usize {
-                recipients.into_iter().for_each(|to| self.announce(to, id, cx));
+                for to in recipients {
+                    self.announce(to, id, cx);
+                }
                 self.end_turn(id, cx);
             } else if let Some(stream) = self.streams.peek_mut(&id) {
                 self.tails.schedule(stream, cx.now, false);
             }
         }
-        self.tails
-            .quick
-            .first()
-            .into_iter()
-            .for_each(|it| cx.timers.set_earlier(Timer::Tail, it.0));
+        if let Some(it) = self.tails.quick.first() {
+            cx.timers.set_earlier(Timer::Tail, it.0);
+        }
     }
 
     /// Sends this round's batched announcements of quiet streams' last packets, one per stream.
@@ -252,12 +252,16 @@ impl Multicast {
         let mut pages = BTreeMap::<SocketAddr, Vec<StreamId>>::new();
         for (due, id) in due {
             let Some(recipients) = self.recipients(id, due, cx) else { continue };
-            recipients.into_iter().for_each(|to| pages.entry(to).or_default().push(id));
+            for to in recipients {
+                pages.entry(to).or_default().push(id);
+            }
             self.end_turn(id, cx);
         }
         for (to, streams) in pages {
             let pages = streams.chunks(self.page_streams());
-            pages.for_each(|page| cx.outbox.later(to, Content::Tails(page.into())));
+            for page in pages {
+                cx.outbox.later(to, Content::Tails(page.into()));
+            }
         }
     }
 
@@ -325,14 +329,20 @@ impl Multicast {
             }
             let id = stream.id;
             self.tails.retained_cursor = Some(id);
-            over.extend((stream.is_empty() && is_over(&id, cx)).then_some(id));
+            if stream.is_empty() && is_over(&id, cx) {
+                over.push(id);
+            }
             // Members forget the streams of a sender that is gone, and would deliver them again.
             let is_due = stream.newest.is_retained()
                 && self.has_part(stream)
                 && cx.members.is_in_region(id.sender);
-            page.extend(is_due.then_some(id));
+            if is_due {
+                page.push(id);
+            }
         }
-        over.iter().for_each(|id| drop(self.remove_stream(id, cx.members)));
+        for id in over.iter() {
+            drop(self.remove_stream(id, cx.members));
+        }
         if let Some(drawn) = page.get(self.rng.index(page.len()))
             && let Some(to) = cx.members.choose_partner(Some((drawn.topic, Rating::NONE)))
         {

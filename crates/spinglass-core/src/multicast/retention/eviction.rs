@@ -34,7 +34,9 @@ impl Multicast {
                 break;
             }
             let bytes = stream.all_held().bytes;
-            chosen.extend((bytes > 0).then_some(stream.id));
+            if bytes > 0 {
+                chosen.push(stream.id);
+            }
             excess = excess.saturating_sub(bytes);
         }
         if excess > 0 {

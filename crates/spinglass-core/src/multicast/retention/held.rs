@@ -231,7 +231,9 @@ impl HeldRun {
             let shape = Shape::of(proof.span.part(at..at + leaves.len()), leaves);
             let buffer = pool.fill(shape.stored_bytes(), |buffer| {
                 put_leaves(leaves, &proof.signature.0, buffer);
-                proof.hashes_of(shape.span).for_each(|hash| buffer.put(&hash.0));
+                for hash in proof.hashes_of(shape.span) {
+                    buffer.put(&hash.0);
+                }
             });
             Self::compact(first + at as u64, buffer, shape, round)
         };
@@ -365,7 +367,11 @@ impl HeldRun {
             let span = Span { packets: kept.packets() as u8, ..kept.head.shape.span };
             let shape = Shape { span, last, ..kept.head.shape };
             let bytes = packets().map(|held| held.len()).sum();
-            let buffer = pool.fill(bytes, |buffer| packets().for_each(|held| held.encode(buffer)));
+            let buffer = pool.fill(bytes, |buffer| {
+                for held in packets() {
+                    held.encode(buffer);
+                }
+            });
             Self {
                 held: kept.held,
                 ..Self::new(kept.first, buffer, shape, Layout::Whole, kept.head.round)

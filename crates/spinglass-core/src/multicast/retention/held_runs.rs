@@ -87,7 +87,9 @@ impl HeldRuns {
     pub(in crate::multicast) fn on_request(&mut self, sequence: u64, round: u32) {
         let runs = self.queue_mut(sequence);
         let at = position(runs, sequence);
-        runs.get_mut(at).into_iter().for_each(|run| run.on_request(sequence, round));
+        if let Some(run) = runs.get_mut(at) {
+            run.on_request(sequence, round);
+        }
     }
 
     pub(in crate::multicast) fn iter(&self) -> impl Iterator<Item = &HeldRun> {
@@ -134,7 +136,9 @@ impl HeldRuns {
                 insert(&mut self.old, kept);
             }
         }
-        [&mut self.old, &mut self.young].into_iter().for_each(shrink);
+        for runs in [&mut self.old, &mut self.young] {
+            shrink(runs);
+        }
         self.young.front().map_or(until, |run| until.min(run.range().start))
     }
 
@@ -142,7 +146,9 @@ impl HeldRuns {
     /// recent one.
     pub(in crate::multicast) fn rewind(&mut self, from: u64) {
         let at = split(&mut self.old, from);
-        self.old.drain(at..).rev().for_each(|run| self.young.push_front(run));
+        for run in self.old.drain(at..).rev() {
+            self.young.push_front(run);
+        }
     }
 
     pub(in crate::multicast) fn shrink_to_fit(&mut self) {

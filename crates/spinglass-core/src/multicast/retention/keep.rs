@@ -222,7 +222,9 @@ impl Keeper {
             self.keys.remove(&(first, key));
             self.latest.remove(&key);
             self.has_overflowed |= self.dropped.len() >= KEPT_PACKETS_MAX;
-            self.dropped.extend((!self.has_overflowed).then_some(key));
+            if !self.has_overflowed {
+                self.dropped.insert(key);
+            }
         }
         // The count stays at its limit, which subscribers report as a gap.
         if self.has_overflowed || !self.dropped.is_empty() {
@@ -286,10 +288,14 @@ impl Multicast {
         for stream in kept.filter(|stream| has_changed || stream.subscribers.is_none()) {
             if has_other_subscribers(stream, cx) {
                 stream.active_round = round + ANNOUNCE_MORE_ROUNDS;
-                repeated.extend(has_changed.then_some(stream.id));
+                if has_changed {
+                    repeated.push(stream.id);
+                }
             }
         }
-        repeated.into_iter().for_each(|id| self.repeat_tail(id, cx.now));
+        for id in repeated {
+            self.repeat_tail(id, cx.now);
+        }
     }
 
     /// Checks the next batch of dormant streams after a membership change, and announces the
@@ -336,7 +342,9 @@ impl Multicast {
                 break;
             }
             let bytes = stream.all_held().bytes;
-            chosen.extend((bytes > 0).then_some(stream.id));
+            if bytes > 0 {
+                chosen.push(stream.id);
+            }
             excess = excess.saturating_sub(bytes);
         }
         for id in chosen {
@@ -392,7 +400,9 @@ mod tests {
             keeper.set(keep);
             let kept = (0..10_000_u64).map(|sequence| {
                 let starting = sequence % 2;
-                (0..starting).for_each(|_| keeper.push(&sequence.to_le_bytes(), 0));
+                for _ in 0..starting {
+                    keeper.push(&sequence.to_le_bytes(), 0);
+                }
                 keeper.note(sequence, starting)
             });
             assert_eq!(kept.max(), Some(KEPT_PACKETS_MAX as u16), "{keep:?}");

@@ -103,7 +103,9 @@ mod tests {
         let fill = |_| pool.fill(BYTES, |it| it.resize(BYTES, byte));
         let buffers: Vec<Bytes> = (0..buffers).map(fill).collect();
         let first = buffers[0].clone();
-        buffers.into_iter().for_each(|buffer| pool.recycle(buffer));
+        for buffer in buffers {
+            pool.recycle(buffer);
+        }
         pool.on_round();
         first
     }
@@ -112,12 +114,16 @@ mod tests {
     fn the_pool_reuses_only_unshared_buffers_and_frees_them_when_idle() {
         let mut pool = Pool::default();
         let kept = round(&mut pool, 10, 1);
-        (2..50).for_each(|byte| drop(round(&mut pool, 10, byte)));
+        for byte in 2..50 {
+            drop(round(&mut pool, 10, byte));
+        }
         assert_eq!(kept, [1; BYTES].as_slice());
         pool.on_round();
         assert_eq!(pool.free_bytes(), 9 * BYTES, "one idle round frees nothing");
         assert_eq!(pool.take(BYTES - 1), [49; BYTES]);
-        (0..10).for_each(|_| pool.on_round());
+        for _ in 0..10 {
+            pool.on_round();
+        }
         assert_eq!(pool.0.capacity(), 0);
     }
 

@@ -77,8 +77,12 @@ impl Multicast {
     ) {
         let mut settings = self.settings.remove(&topic).unwrap_or_default();
         change(&mut settings);
-        self.senders.get_mut(&topic).into_iter().for_each(|sender| sender.configure(settings));
-        self.settings.extend((settings != Settings::default()).then_some((topic, settings)));
+        if let Some(sender) = self.senders.get_mut(&topic) {
+            sender.configure(settings);
+        }
+        if settings != Settings::default() {
+            self.settings.insert(topic, settings);
+        }
     }
 
     pub(in crate::multicast) const fn own_id(&self, topic: TopicId) -> StreamId {
@@ -469,6 +473,8 @@ impl Multicast {
         }
         let (packet, shape) = (self.key(&id, start), self.config.tree_shape());
         let others = cx.members.substitutes(&packet, shape, &cx.paths.unresponsive(cx.now));
-        others.into_iter().for_each(|to| cx.outbox.packets(id, Way::Repair(to), start, until));
+        for to in others {
+            cx.outbox.packets(id, Way::Repair(to), start, until);
+        }
     }
 }

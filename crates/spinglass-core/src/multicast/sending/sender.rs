@@ -608,7 +608,9 @@ mod tests {
     fn the_last_message_of_a_backlog_waits_at_most_one_signing_interval() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);
         for _ in 0..1000 {
-            (0..100).for_each(|_| pacer.came());
+            for _ in 0..100 {
+                pacer.came();
+            }
             pacer.sign(Instant::START);
         }
         pacer.came();

@@ -196,7 +196,9 @@ impl Multicast {
         if class != Class::Own {
             self.limit_stats_mut().streams_evicted += evicted.len() as u64;
         }
-        evicted.into_iter().for_each(|id| self.shrink(id, cx));
+        for id in evicted {
+            self.shrink(id, cx);
+        }
     }
 
     /// Frees a stream and keeps only its resume position, after delivering its buffered packets and
@@ -287,7 +289,9 @@ impl Multicast {
     /// Restores freed idle streams whose retained messages a new subscriber may request.
     pub(in crate::multicast) fn revive_retained(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
         let retained = self.idle.as_ref().map(|it| it.positions.retained_of(topic));
-        retained.into_iter().flatten().for_each(|id| self.restore(id, cx));
+        for id in retained.into_iter().flatten() {
+            self.restore(id, cx);
+        }
     }
 
     /// Returns, as gaps, the retained packets that were discarded when other members' idle streams

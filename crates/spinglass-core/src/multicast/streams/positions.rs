@@ -63,7 +63,9 @@ impl Positions {
         });
         let is_new = self.all.insert((id.topic, number), position).is_none();
         self.sources.entry(number).or_insert((source, 0)).1 += usize::from(is_new);
-        self.retained.extend((retained > 0).then_some((id, retained)));
+        if retained > 0 {
+            self.retained.insert(id, retained);
+        }
     }
 
     /// Removes an idle stream's saved position, and returns it with the stream's number of retained
@@ -163,7 +165,9 @@ mod tests {
     #[test]
     fn eviction_removes_the_oldest_saved_stream_positions() {
         let mut positions = Positions::default();
-        (0..16).for_each(|topic| positions.insert(stream(topic, 1), at(99 - u32::from(topic)), 1));
+        for topic in 0..16 {
+            positions.insert(stream(topic, 1), at(99 - u32::from(topic)), 1);
+        }
         assert_eq!(positions.evict(), [(stream(15, 1), at(84)), (stream(14, 1), at(85))]);
         assert_eq!((positions.len(), positions.retained().count()), (14, 14));
         assert_eq!(positions.get(&stream(15, 1)), None);
@@ -173,7 +177,9 @@ mod tests {
     fn forgetting_a_sender_frees_its_saved_stream_positions() {
         let mut positions = Positions::default();
         for sender in 0..100 {
-            (0..3).for_each(|topic| positions.insert(stream(topic, sender), at(1), 0));
+            for topic in 0..3 {
+                positions.insert(stream(topic, sender), at(1), 0);
+            }
         }
         for sender in 1..100 {
             positions.forget(MemberId([sender; 16]), |_| true);

@@ -94,14 +94,18 @@ impl Streams {
 
     /// Adds a stream that is not there yet.
     pub(in crate::multicast) fn insert(&mut self, stream: Stream) {
-        self.counts.get_mut(stream.class as usize).into_iter().for_each(|count| *count += 1);
+        if let Some(count) = self.counts.get_mut(stream.class as usize) {
+            *count += 1;
+        }
         let former = self.active.insert(stream.id, stream);
         debug_assert!(former.is_none());
     }
 
     pub(in crate::multicast) fn remove(&mut self, id: &StreamId) -> Option<Stream> {
         let stream = self.active.remove(id).or_else(|| self.take_dormant(id))?;
-        self.counts.get_mut(stream.class as usize).into_iter().for_each(|count| *count -= 1);
+        if let Some(count) = self.counts.get_mut(stream.class as usize) {
+            *count -= 1;
+        }
         Some(stream)
     }
 

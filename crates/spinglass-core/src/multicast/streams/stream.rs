@@ -365,7 +365,9 @@ impl Stream {
     /// Adds new packets that continue the stream without a hole.
     pub(in crate::multicast) fn append(&mut self, run: HeldRun, now: Instant, round: u32) {
         let newest = &run.last().header();
-        run.iter().for_each(|(_, held)| self.note_size(held.len()));
+        for (_, held) in run.iter() {
+            self.note_size(held.len());
+        }
         self.slots.extend(core::iter::repeat_n(Slot::Held, run.packets()));
         self.runs.insert(run);
         let sequence = newest.sequence.0;
@@ -467,7 +469,9 @@ impl Stream {
 
     /// Applies the raised sampling fraction to all packets from the sequence number `first` on.
     pub(in crate::multicast) fn take_from(&mut self, first: u64) {
-        self.share_change.iter_mut().for_each(|share_change| share_change.end_at(first));
+        for share_change in self.share_change.iter_mut() {
+            share_change.end_at(first);
+        }
     }
 
     /// Makes a subscription that replaced none take all packets from `first` on.
@@ -489,7 +493,9 @@ impl Stream {
         self.deliver_from = self.deliver_from.max(first);
         let later = self.holes.split_off(&first);
         for sequence in core::mem::replace(&mut self.holes, later).into_keys() {
-            self.slot_mut(sequence).into_iter().for_each(|slot| *slot = Slot::PassedOver);
+            if let Some(slot) = self.slot_mut(sequence) {
+                *slot = Slot::PassedOver;
+            }
         }
     }
 
@@ -514,7 +520,9 @@ impl Stream {
     /// was not delivered is one gap.
     fn jump(&mut self, until: u64) {
         self.skipped = Some((self.next, until - self.next));
-        core::mem::take(&mut self.runs).iter().for_each(|run| self.dropped.add(run));
+        for run in core::mem::take(&mut self.runs).iter() {
+            self.dropped.add(run);
+        }
         self.holes.clear();
         self.slots.clear();
         (self.base, self.next, self.idle, self.trim) = (until, until, until, until);
@@ -651,7 +659,9 @@ impl Stream {
     /// Extends the deadline of every missing packet by `rounds`, in which this member could not
     /// request repairs.
     pub(in crate::multicast) fn slept(&mut self, rounds: u16) {
-        self.holes.values_mut().for_each(|hole| hole.slept = hole.slept.saturating_add(rounds));
+        for hole in self.holes.values_mut() {
+            hole.slept = hole.slept.saturating_add(rounds);
+        }
     }
 
     /// Resets the repair state of missing packets from `from` on, which are still in transit and
@@ -814,7 +824,9 @@ impl Stream {
             assembler.cut();
         }
         let hole = Hole { is_kept: true, ..Hole::new(now, round, self.load) };
-        (from..self.base).for_each(|_| self.slots.push_front(Slot::Released));
+        for _ in from..self.base {
+            self.slots.push_front(Slot::Released);
+        }
         self.base = self.base.min(from);
         let kept = self.kept_from(round).min(self.owed_from);
         for sequence in from..self.next {
@@ -872,7 +884,9 @@ impl Stream {
     /// the node has not yet deducted from its total.
     pub(in crate::multicast) fn all_held(&self) -> Released {
         let mut all = self.dropped;
-        self.runs.iter().for_each(|run| all.add(run));
+        for run in self.runs.iter() {
+            all.add(run);
+        }
         all
     }
 
@@ -920,6 +934,8 @@ impl Stream {
 /// slot.
 fn mark(slots: &mut VecDeque<Slot>, base: u64, run: &HeldRun, state: Slot) {
     for (sequence, _) in run.iter() {
-        slots.get_mut((sequence - base) as usize).into_iter().for_each(|slot| *slot = state);
+        if let Some(slot) = slots.get_mut((sequence - base) as usize) {
+            *slot = state;
+        }
     }
 }

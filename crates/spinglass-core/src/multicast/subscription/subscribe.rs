@@ -184,14 +184,18 @@ impl Multicast {
     /// Recomputes the sampling fraction of the streams of the topic `only`, or of all streams for
     /// `None`.
     pub(in crate::multicast) fn rate_streams(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
-        self.streams_of_others(only).into_iter().for_each(|id| self.rate_stream(id, cx));
+        for id in self.streams_of_others(only) {
+            self.rate_stream(id, cx);
+        }
     }
 
     /// Recomputes the sampling fraction of all active streams. Dormant ones are updated when their
     /// next packet arrives.
     pub(in crate::multicast) fn rate_active_streams(&mut self, cx: &mut Cx<'_>) {
         let active: Vec<StreamId> = self.streams.active().map(|stream| stream.id).collect();
-        active.into_iter().for_each(|id| self.rate_stream(id, cx));
+        for id in active {
+            self.rate_stream(id, cx);
+        }
     }
 
     pub(in crate::multicast) fn rate_stream(&mut self, id: StreamId, cx: &mut Cx<'_>) {

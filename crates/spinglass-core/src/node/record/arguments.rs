@@ -258,7 +258,9 @@ impl Argument<'_> for SocketAddr {
 /// Encoded as addresses without a count, up to the end of the recording entry.
 impl Argument<'_> for Vec<SocketAddr> {
     fn write(&self, buffer: &mut Vec<u8>) {
-        self.iter().for_each(|address| buffer.put_address(*address));
+        for address in self.iter() {
+            buffer.put_address(*address);
+        }
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {

@@ -18,7 +18,9 @@ use crate::wire::{Malformed, Put as _, Reader};
 impl Argument<'_> for Beginnings {
     fn write(&self, buffer: &mut Vec<u8>) {
         let Self { config, identity, public_key, seed, seeds, now } = self;
-        numbers(config).iter().for_each(|number| buffer.put_u64(*number));
+        for number in numbers(config).iter() {
+            buffer.put_u64(*number);
+        }
         put_security(config.security.as_deref(), buffer);
         buffer.put_u64(identity.incarnation.0);
         buffer.put(&identity.salt.0);

@@ -86,12 +86,16 @@ impl Argument<'_> for Result<Box<Claims>, Refusal> {
 
 pub(super) fn put_security(security: Option<&Security>, buffer: &mut Vec<u8>) {
     let mut bytes = Vec::new();
-    security.iter().for_each(|security| security.chain.encode(&mut bytes));
+    for security in security.iter() {
+        security.chain.encode(&mut bytes);
+    }
     buffer.put_varint(bytes.len() as u64);
     buffer.put(&bytes);
     bytes.clear();
     let policy = security.and_then(|security| security.policy.as_ref());
-    policy.iter().for_each(|policy| policy.encode(&mut bytes));
+    for policy in policy.iter() {
+        policy.encode(&mut bytes);
+    }
     buffer.put_varint(bytes.len() as u64);
     buffer.put(&bytes);
 }
@@ -120,7 +124,9 @@ impl Argument<'_> for Security {
 /// Encoded as length-prefixed certificates, up to the end of the recording entry.
 impl<'a> Argument<'a> for Cow<'a, [Vec<u8>]> {
     fn write(&self, buffer: &mut Vec<u8>) {
-        self.iter().for_each(|one| buffer.put_sized(one));
+        for one in self.iter() {
+            buffer.put_sized(one);
+        }
     }
 
     fn read(reader: &mut Reader<'a>) -> Result<Self, Malformed> {

@@ -101,7 +101,9 @@ impl<'a> Entry<'a> {
                 buffer.put_u8(18);
                 buffer.put_u64(question.0);
                 reach.write(buffer);
-                found.iter().for_each(|number| buffer.put_u64(*number));
+                for number in found.iter() {
+                    buffer.put_u64(*number);
+                }
             }
             Self::Certified(answer) => {
                 buffer.put_u8(29);
@@ -114,7 +116,9 @@ impl<'a> Entry<'a> {
             Self::Exchanged(answer) => {
                 buffer.put_u8(32);
                 answer.is_some().write(buffer);
-                answer.iter().for_each(|answer| answer.write(buffer));
+                for answer in answer.iter() {
+                    answer.write(buffer);
+                }
             }
             Self::Version(version) => {
                 buffer.put_u8(44);

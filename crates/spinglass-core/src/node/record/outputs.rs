@@ -29,7 +29,9 @@ impl Argument<'_> for Option<Transmit> {
             Destinations::Multicast => (),
             Destinations::Members(members) => {
                 members.len().write(buffer);
-                members.iter().for_each(|member| member.write(buffer));
+                for member in members.iter() {
+                    member.write(buffer);
+                }
             }
             Destinations::Own(to) | Destinations::Fresh(to) => to.write(buffer),
         }
@@ -63,7 +65,9 @@ impl Argument<'_> for Reach {
     fn write(&self, buffer: &mut Vec<u8>) {
         let Self { age_ms, asked, answered, ruled_out, is_cut } = self;
         buffer.put_u64(*age_ms);
-        [asked, answered, ruled_out].iter().for_each(|count| buffer.put_u32(**count));
+        for count in [asked, answered, ruled_out].iter() {
+            buffer.put_u32(**count);
+        }
         is_cut.write(buffer);
     }
 

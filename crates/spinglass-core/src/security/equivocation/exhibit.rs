@@ -95,7 +95,9 @@ impl Proven {
     /// Appends the wire encoding to `buffer`: whether this is a request, then the member ids.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(if self.is_question { PROVE } else { PROVEN });
-        self.members.iter().take(PROVEN_MAX).for_each(|member| buffer.put(&member.0));
+        for member in self.members.iter().take(PROVEN_MAX) {
+            buffer.put(&member.0);
+        }
     }
 }
 

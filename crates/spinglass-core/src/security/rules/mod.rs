@@ -183,9 +183,13 @@ impl Rule {
     fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(u8::from(self.effect == Effect::Allow));
         buffer.put_u8(u8::try_from(self.who.len()).unwrap_or(u8::MAX));
-        self.who.iter().for_each(|who| buffer.put_text(who.as_str()));
+        for who in self.who.iter() {
+            buffer.put_text(who.as_str());
+        }
         buffer.put_u8(u8::try_from(self.what.len()).unwrap_or(u8::MAX));
-        self.what.iter().for_each(|what| buffer.put_text(&what.to_string()));
+        for what in self.what.iter() {
+            buffer.put_text(&what.to_string());
+        }
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
@@ -274,7 +278,9 @@ impl Policy {
     /// Appends the policy in its canonical form.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(VERSION);
-        self.rules.iter().for_each(|rule| rule.encode(buffer));
+        for rule in self.rules.iter() {
+            rule.encode(buffer);
+        }
     }
 
     /// Parses a policy, which must take up all of `bytes`.

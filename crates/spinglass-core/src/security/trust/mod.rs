@@ -290,7 +290,9 @@ impl Trust {
         if self.held.len() >= self.held_max {
             let others = self.held.iter().filter(|(id, _)| **id != self.own);
             let oldest = others.min_by_key(|(id, held)| (held.used, **id)).map(|(id, _)| *id);
-            oldest.into_iter().for_each(|oldest| self.forget(oldest));
+            if let Some(oldest) = oldest {
+                self.forget(oldest);
+            }
         }
         self.by_hash.insert(holder.certified.hash(), id);
         let is_banned = self.is_banned(&holder);
@@ -376,7 +378,9 @@ impl Trust {
                 shunned.push(*id);
             }
         }
-        shunned.iter().for_each(|id| self.forget(*id));
+        for id in shunned.iter() {
+            self.forget(*id);
+        }
         self.topics.forget_decisions();
         Ok((issuer, shunned))
     }
@@ -394,7 +398,9 @@ impl Trust {
                 shunned.push(*id);
             }
         }
-        shunned.iter().for_each(|id| self.forget(*id));
+        for id in shunned.iter() {
+            self.forget(*id);
+        }
         self.topics.forget_decisions();
         shunned
     }

@@ -117,13 +117,17 @@ impl Fetch {
             // Sources take turns at being first to the budget.
             let first = usize::from(self.sources.len() > 1);
             self.sources.rotate_left(first);
-            self.sources.iter_mut().for_each(|source| source.bytes_asked = 0);
+            for source in self.sources.iter_mut() {
+                source.bytes_asked = 0;
+            }
             self.seek(allowance, cx);
         }
         // Retries go to a source that answers.
         self.sources.sort_by_key(Source::timeouts);
         let mut sources = core::mem::take(&mut self.sources);
-        sources.iter_mut().for_each(|source| self.ask(source, allowance, cx));
+        for source in sources.iter_mut() {
+            self.ask(source, allowance, cx);
+        }
         self.sources = sources;
     }
 
@@ -195,7 +199,9 @@ impl Fetch {
             if pieces.is_empty() {
                 return;
             }
-            pieces.iter().for_each(|&piece| source.on_request(piece, piece < first_new, cx.now));
+            for &piece in pieces.iter() {
+                source.on_request(piece, piece < first_new, cx.now);
+            }
             source.bytes_asked += pieces.len() * cost;
             allowance.spent += pieces.len() * cost;
             cx.stats.object_pieces_asked += pieces.len() as u64;
@@ -251,12 +257,16 @@ impl Fetch {
     /// Concatenates the downloaded chunks into the whole object. All chunks must have arrived.
     pub(super) fn into_bytes(self) -> Bytes {
         let mut whole = BytesMut::with_capacity(self.name.bytes());
-        self.pieces.values().for_each(|piece| whole.extend_from_slice(piece));
+        for piece in self.pieces.values() {
+            whole.extend_from_slice(piece);
+        }
         whole.freeze()
     }
 
     pub(super) fn check_invariants(&self) {
-        self.sources.iter().for_each(Source::check_invariants);
+        for source in self.sources.iter() {
+            source.check_invariants();
+        }
         assert!(self.sources.len() <= SOURCES_MAX);
         assert!(self.sought.len() <= SOUGHT_MAX && self.forgers.len() <= FORGERS_MAX + 1);
         let in_flight = self.sources.iter().flat_map(Source::in_flight);

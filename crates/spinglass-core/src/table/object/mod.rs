@@ -321,9 +321,13 @@ impl Objects {
     /// For tests and simulators.
     pub(crate) fn check_invariants(&self) {
         self.store.check_invariants();
-        self.fetches.values().for_each(Fetch::check_invariants);
+        for fetch in self.fetches.values() {
+            fetch.check_invariants();
+        }
         assert!(self.fetches.len() <= FETCHES_MAX && self.failures.len() <= FAILURES_MAX);
-        self.server.iter().for_each(|server| server.check_invariants());
+        for server in self.server.iter() {
+            server.check_invariants();
+        }
         assert!(self.allowance.spent <= self.allowance.limit);
     }
 

@@ -107,7 +107,9 @@ impl Server {
         ask.pieces.iter().all(|&index| {
             let is_waiting = queue.iter().any(|it| it.index == index && it.name == ask.name);
             let is_added = !is_waiting && queue.len() < limit;
-            queue.extend(is_added.then_some(Requested { name: ask.name, index, since: now }));
+            if is_added {
+                queue.push_back(Requested { name: ask.name, index, since: now });
+            }
             is_waiting || is_added
         })
     }
@@ -197,7 +199,9 @@ mod tests {
     #[test]
     fn object_upload_queues_are_bounded_and_their_entries_expire() {
         let mut server = Server::new(1 << 30);
-        (0..1100).for_each(|port| flood(&mut server, port));
+        for port in 0..1100 {
+            flood(&mut server, port);
+        }
         server.check_invariants();
         let lengths = || server.queues.values().map(VecDeque::len);
         assert_eq!((lengths().max(), lengths().min()), (Some(QUEUE_MAX), Some(8)));

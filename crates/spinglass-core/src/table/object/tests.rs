@@ -69,7 +69,9 @@ fn each_object_chunk_verifies_independently_and_only_against_its_own_object() {
             assert!(!verify(&larger, index, path, content, &mut Checksum), "another size");
             assert!(!verify(&name, index ^ 1, path, content, &mut Checksum), "another place");
             let mut bent = content.to_vec();
-            bent.iter_mut().take(1).for_each(|byte| *byte ^= 1);
+            for byte in bent.iter_mut().take(1) {
+                *byte ^= 1;
+            }
             assert!(size == 0 || !verify(&name, index, path, &bent, &mut Checksum));
         }
     }

@@ -134,7 +134,9 @@ impl Window {
 
     pub(super) fn on_request(&mut self, in_flight: u32, now: Instant) {
         if core::mem::take(&mut self.is_draining) {
-            self.rtt.iter_mut().for_each(|rtt| rtt.min = rtt.latest);
+            for rtt in self.rtt.iter_mut() {
+                rtt.min = rtt.latest;
+            }
             self.unconstrained = now;
         }
         self.period.is_used |= 2 * in_flight >= self.pieces;

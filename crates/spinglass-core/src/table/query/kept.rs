@@ -109,10 +109,14 @@ mod tests {
     #[test]
     fn a_full_query_response_cache_evicts_its_oldest_entry() {
         let mut kept = Kept::default();
-        (0..20).for_each(|number| keep(&mut kept, number, KEPT_BYTES_MAX / 8, Instant::START));
+        for number in 0..20 {
+            keep(&mut kept, number, KEPT_BYTES_MAX / 8, Instant::START);
+        }
         assert_eq!((kept.count(ASKER, Instant::START), kept.bytes), (8, KEPT_BYTES_MAX));
         assert!(kept.pieces((ASKER, 11), [0], 900).is_none());
-        (0..300).for_each(|number| keep(&mut kept, 100 + number, 1, Instant::START));
+        for number in 0..300 {
+            keep(&mut kept, 100 + number, 1, Instant::START);
+        }
         assert_eq!(kept.count(ASKER, Instant::START), KEPT_MAX);
     }
 

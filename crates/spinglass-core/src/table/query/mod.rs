@@ -417,7 +417,9 @@ impl Queries {
                 asking.send(subquery, step, cx)
             });
             self.next = next;
-            (0..given_up).for_each(|_| search.on_silent());
+            for _ in 0..given_up {
+                search.on_silent();
+            }
             if given_up == 0 {
                 break;
             }

@@ -133,7 +133,9 @@ impl Report {
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         let Reach { age_ms, asked, answered, ruled_out, is_cut } = self.reach;
         buffer.put_varint(age_ms);
-        [asked, answered, ruled_out].iter().for_each(|count| buffer.put_varint((*count).into()));
+        for count in [asked, answered, ruled_out].iter() {
+            buffer.put_varint((*count).into());
+        }
         buffer.put_u8(is_cut.into());
         match &self.found {
             Found::Rows { rows, chains } => {
@@ -143,7 +145,9 @@ impl Report {
                     buffer.put_varint(*age_ms);
                     buffer.put_sized(row);
                 }
-                chains.iter().for_each(|chain| buffer.put_sized(&chain.bytes()));
+                for chain in chains.iter() {
+                    buffer.put_sized(&chain.bytes());
+                }
             }
             Found::Hosts(hosts) => {
                 buffer.put_u8(1);

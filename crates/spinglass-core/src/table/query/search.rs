@@ -210,7 +210,9 @@ impl Search {
     /// its results.
     fn close(&mut self, now: Instant) {
         let open = self.waiting.len() + self.subqueries.len();
-        (0..open).for_each(|_| self.on_silent());
+        for _ in 0..open {
+            self.on_silent();
+        }
         let passed = ms_between(self.began, now);
         for AgedRow { age_ms, .. } in &mut self.rows {
             *age_ms = age_ms.saturating_add(passed);

@@ -240,7 +240,9 @@ mod tests {
     #[test]
     fn a_subquery_sticks_to_the_first_contact_that_replies_even_after_a_timeout() {
         let mut subquery = subquery(3);
-        (8..11).for_each(|number| assert_eq!(subquery.on_due(number, Instant::START), Next::Ask));
+        for number in 8..11 {
+            assert_eq!(subquery.on_due(number, Instant::START), Next::Ask);
+        }
         assert_eq!(subquery.number, 7);
         let address = |port| SocketAddr::from(([127, 0, 0, 1], port));
         assert_eq!(

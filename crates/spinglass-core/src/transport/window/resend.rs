@@ -45,7 +45,9 @@ impl Window {
         now: Instant,
     ) {
         if self.may_congest(now) {
-            packets.for_each(|packet| self.unconfirmed.push(stream, packet));
+            for packet in packets {
+                self.unconfirmed.push(stream, packet);
+            }
         }
     }
 

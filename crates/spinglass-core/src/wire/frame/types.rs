@@ -332,7 +332,9 @@ impl Plain<'_> for Vec<MemberId> {
     }
 
     fn encode(&self, buffer: &mut Vec<u8>) {
-        self.iter().take(WHO_IS_MAX).for_each(|member| buffer.put(&member.0));
+        for member in self.iter().take(WHO_IS_MAX) {
+            buffer.put(&member.0);
+        }
     }
 }
 
@@ -343,7 +345,9 @@ impl Plain<'_> for Vec<TopicId> {
     }
 
     fn encode(&self, buffer: &mut Vec<u8>) {
-        self.iter().take(WHAT_TOPIC_MAX).for_each(|topic| buffer.put(&topic.0));
+        for topic in self.iter().take(WHAT_TOPIC_MAX) {
+            buffer.put(&topic.0);
+        }
     }
 }
 
@@ -402,7 +406,9 @@ mod tests {
             if let Some(Ok(frame)) = Frame::next(&mut Reader::new(&bytes)) {
                 frame.encode(&mut again);
                 assert_eq!(again, bytes);
-                accepted.iter_mut().skip(offset).take(1).for_each(|count| *count += 1);
+                for count in accepted.iter_mut().skip(offset).take(1) {
+                    *count += 1;
+                }
             }
         }
         // A probe is longer than these bodies.

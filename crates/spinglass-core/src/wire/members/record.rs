@@ -108,7 +108,9 @@ impl MemberRecord {
         buffer.put_address(self.address);
         buffer.put_text(self.region.as_str());
         buffer.put_u8(u8::from(self.certificate.is_some()));
-        self.certificate.iter().for_each(|hash| buffer.put(&hash.0));
+        for hash in self.certificate.iter() {
+            buffer.put(&hash.0);
+        }
     }
 
     fn signed_bytes(&self) -> Vec<u8> {

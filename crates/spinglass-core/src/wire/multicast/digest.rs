@@ -98,7 +98,9 @@ impl Sample {
         let (leaf, round) = (crypto.hash(Domain::Leaf, leaf), round.to_le_bytes());
         let mut input = [0; 36];
         let parts = [&leaf.0[..], &sender.0, &round].into_iter().flatten();
-        input.iter_mut().zip(parts).for_each(|(to, from)| *to = *from);
+        for (to, from) in input.iter_mut().zip(parts) {
+            *to = *from;
+        }
         let [a, b, c, d, ..] = crypto.hash(Domain::Sample, &input).0;
         Self { sequence, print: [a, b, c, d] }
     }
@@ -119,7 +121,9 @@ impl Digest {
     /// Appends the digest's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.round);
-        self.entries.iter().for_each(|entry| entry.encode(buffer));
+        for entry in self.entries.iter() {
+            entry.encode(buffer);
+        }
     }
 
     /// Parses a gossip digest that spans the whole input.
@@ -144,7 +148,9 @@ impl Entry {
         buffer.put_varint(self.high - self.low);
         put_ranges(self.high, &self.missing, buffer);
         buffer.put_varint(self.sample.map_or(0, |sample| self.high - sample.sequence));
-        self.sample.iter().for_each(|sample| buffer.put(&sample.print));
+        for sample in self.sample.iter() {
+            buffer.put(&sample.print);
+        }
         buffer.put_varint((Rating::ALL.millionths() - self.share.rating.millionths()).into());
         buffer.put_u8(self.share.ceiling.0);
         buffer.put_u8(self.quiet);

@@ -147,9 +147,15 @@ impl Shape {
 /// Appends packets in the compact batch format: contents, header fields and signature, but not the
 /// Merkle hashes.
 pub(crate) fn put_leaves(leaves: &[&[u8]], signature: &[u8], buffer: &mut Vec<u8>) {
-    leaves.iter().for_each(|leaf| buffer.put(leaf.split_at(LEAF_HEADER_BYTES).1));
-    leaves.iter().for_each(|leaf| buffer.put(array::<FIELDS_BYTES>(leaf, NAME_BYTES)));
-    leaves.iter().take(1).for_each(|leaf| buffer.put(array::<NAME_BYTES>(leaf, 0)));
+    for leaf in leaves.iter() {
+        buffer.put(leaf.split_at(LEAF_HEADER_BYTES).1);
+    }
+    for leaf in leaves.iter() {
+        buffer.put(array::<FIELDS_BYTES>(leaf, NAME_BYTES));
+    }
+    for leaf in leaves.iter().take(1) {
+        buffer.put(array::<NAME_BYTES>(leaf, 0));
+    }
     buffer.put(signature);
 }
 
@@ -203,7 +209,9 @@ impl<'a> RunRef<'a> {
     pub(crate) fn put_packet(self, position: usize, buffer: &mut Vec<u8>) {
         let leaf = self.shape.span.part(position..position + 1);
         self.put_leaf(position, buffer);
-        self.shape.span.locate(leaf).for_each(|node| buffer.put(self.hash(node.start ^ 1)));
+        for node in self.shape.span.locate(leaf) {
+            buffer.put(self.hash(node.start ^ 1));
+        }
         buffer.put(self.signature());
         buffer.put(&[leaf.index, leaf.count]);
     }
@@ -216,7 +224,9 @@ impl<'a> RunRef<'a> {
         trailer.put(slice(bytes, shape.fields_at(positions.start)..shape.fields_at(positions.end)));
         trailer.put(array::<NAME_BYTES>(&self.header(positions.start), 0));
         trailer.put(self.signature());
-        shape.span.edges(part.span).for_each(|position| trailer.put(self.hash(position)));
+        for position in shape.span.edges(part.span) {
+            trailer.put(self.hash(position));
+        }
         trailer
     }
 }

@@ -110,7 +110,9 @@ impl TableDigest {
 
     /// Appends the table digest's wire encoding to `buffer`.
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
-        self.levels.iter().flatten().for_each(|part| buffer.put_u32(*part));
+        for part in self.levels.iter().flatten() {
+            buffer.put_u32(*part);
+        }
     }
 }
 
@@ -186,7 +188,9 @@ impl Want {
     /// Appends the wire encoding of this request for table rows to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(self.depth);
-        self.keys.iter().for_each(|key| buffer.put_u64(key.0));
+        for key in self.keys.iter() {
+            buffer.put_u64(key.0);
+        }
     }
 }
 

@@ -73,6 +73,8 @@ impl Page {
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         buffer
             .put_u8(u8::from(self.is_synchronized) * SYNCHRONIZED + u8::from(self.is_full) * FULL);
-        [self.from, self.next].iter().chain(&self.rows).for_each(|cursor| cursor.encode(buffer));
+        for cursor in [self.from, self.next].iter().chain(&self.rows) {
+            cursor.encode(buffer);
+        }
     }
 }

@@ -139,7 +139,9 @@ impl Message {
             }
             Self::Fetch(fetch) => {
                 buffer.put_u64(fetch.number);
-                fetch.indices.iter().for_each(|index| buffer.put_u16(*index));
+                for index in fetch.indices.iter() {
+                    buffer.put_u16(*index);
+                }
             }
         }
     }

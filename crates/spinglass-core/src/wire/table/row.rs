@@ -374,7 +374,9 @@ impl<'a> UnverifiedRow<'a> {
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.draft.encode(&self.issuer, buffer);
         let signature = self.bytes.last_chunk::<SIGNATURE_BYTES>();
-        signature.into_iter().for_each(|signature| buffer.put(signature));
+        if let Some(signature) = signature {
+            buffer.put(signature);
+        }
     }
 
     /// Computes the table key under which this row would be stored, without verifying the row.

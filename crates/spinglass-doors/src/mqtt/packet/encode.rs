@@ -116,7 +116,9 @@ impl Encoder {
         let has_code = !is_known && self.version == Version::V5;
         out.extend_from_slice(&[kind::PUBREL << 4 | 0b0010, 2 + u8::from(has_code)]);
         out.extend_from_slice(&id.to_be_bytes());
-        out.extend(has_code.then_some(Reason::UnknownPacketId as u8));
+        if has_code {
+            out.push(Reason::UnknownPacketId as u8);
+        }
     }
 
     /// Appends a SUBACK with one code per filter, and the reason string of the first refused

@@ -21,9 +21,17 @@ pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> 
             };
             match text(context, 1) {
                 _ if all.is_empty() => {}
-                None => all.chars().for_each(|letter| push(letter.encode_utf8(&mut [0; 4]))),
+                None => {
+                    for letter in all.chars() {
+                        push(letter.encode_utf8(&mut [0; 4]));
+                    }
+                }
                 Some(by) if by.is_empty() => push(&all),
-                Some(by) => all.split(&by).for_each(push),
+                Some(by) => {
+                    for part in all.split(&by) {
+                        push(part);
+                    }
+                }
             }
             json.push(']');
             Ok(Some(json))

@@ -159,7 +159,9 @@ impl<'a> Projection<'a> {
             }
             _ => None,
         };
-        self.expressions.extend(selected.is_none().then_some(term));
+        if selected.is_none() {
+            self.expressions.push(term);
+        }
         Ok(format!("pg_{}", selected.unwrap_or(self.expressions.len())))
     }
 }

@@ -45,11 +45,15 @@ pub(super) fn with_nulls(statement: &[Token]) -> Vec<Token> {
                 outer.push(term.take());
             }
             Kind::Close => {
-                term.take().into_iter().for_each(|it| it.end(&mut out));
+                if let Some(it) = term.take() {
+                    it.end(&mut out);
+                }
                 term = outer.pop().flatten();
             }
             Kind::Comma if term.is_some() => {
-                term.replace(Term::default()).into_iter().for_each(|it| it.end(&mut out));
+                if let Some(it) = term.replace(Term::default()) {
+                    it.end(&mut out);
+                }
             }
             Kind::Word if after_point => {}
             Kind::Word if token.is("by") && before(1).is_some_and(|it| it.is("order")) => {
@@ -61,7 +65,9 @@ pub(super) fn with_nulls(statement: &[Token]) -> Vec<Token> {
             }
             Kind::Word if term.is_some_and(|it| it.is_begun) => {
                 if ENDS.iter().any(|word| token.is(word)) {
-                    term.take().into_iter().for_each(|it| it.end(&mut out));
+                    if let Some(it) = term.take() {
+                        it.end(&mut out);
+                    }
                 } else if let Some(term) = &mut term {
                     term.descends |= token.is("desc");
                     term.places_nulls |= token.is("nulls");
@@ -74,7 +80,9 @@ pub(super) fn with_nulls(statement: &[Token]) -> Vec<Token> {
         }
         out.push(token.clone());
     }
-    term.into_iter().for_each(|it| it.end(&mut out));
+    if let Some(it) = term {
+        it.end(&mut out);
+    }
     out
 }
 

@@ -197,7 +197,9 @@ impl Query {
             if self.has_tables { Token::new(Kind::Comma, ",") } else { Token::word("FROM") };
         let mut table = vec![begin, Token::word("pg_rows"), Token::new(Kind::Open, "(")];
         for (at, (_, array)) in arrays.into_iter().enumerate() {
-            table.extend((at > 0).then(|| Token::new(Kind::Comma, ",")));
+            if at > 0 {
+                table.push(Token::new(Kind::Comma, ","));
+            }
             table.extend(array.into_iter().filter(|it| !it.text.is_empty()));
         }
         table.push(Token::new(Kind::Close, ")"));

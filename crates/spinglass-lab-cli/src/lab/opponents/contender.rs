@@ -73,7 +73,9 @@ impl<'a> Contender<'a> {
         all.extend(options.baseline.iter().map(|program| other(Role::Baseline, program)));
         for program in &options.against {
             all.push(other(Role::Peer, program));
-            all.extend(options.tls.then(|| other(Role::PeerTls, program)));
+            if options.tls {
+                all.push(other(Role::PeerTls, program));
+            }
         }
         all
     }

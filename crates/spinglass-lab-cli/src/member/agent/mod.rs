@@ -76,8 +76,12 @@ pub(crate) struct Options {
 /// [`Options`].
 pub(crate) fn arguments(agent: PathBuf, through: Through, all_send: bool) -> Vec<OsString> {
     let mut arguments = vec!["--agent".into(), agent.into()];
-    arguments.extend((through == Through::Http).then(|| "--http".into()));
-    arguments.extend(all_send.then(|| "--all-send".into()));
+    if through == Through::Http {
+        arguments.push("--http".into());
+    }
+    if all_send {
+        arguments.push("--all-send".into());
+    }
     arguments
 }
 

@@ -127,10 +127,12 @@ impl Experiment for Adhoc {
         };
         let (nodes, few) = ([self.nodes], &self.seeds[..self.seeds.len().min(2)]);
         for protocol in COMPARED {
-            [slow, fast]
-                .into_iter()
-                .for_each(|it| add(protocol, it, &nodes, &self.ranges, &self.seeds));
-            self.speeds.iter().for_each(|it| add(protocol, *it, &nodes, &[RANGE], &self.seeds));
+            for it in [slow, fast] {
+                add(protocol, it, &nodes, &self.ranges, &self.seeds);
+            }
+            for it in self.speeds.iter() {
+                add(protocol, *it, &nodes, &[RANGE], &self.seeds);
+            }
             add(protocol, fast, &self.more_nodes, &[RANGE], few);
         }
         for protocol in TUNINGS.map(|it| it.0).into_iter().chain([OUTAGE, LOSSY, ISLANDS]) {
@@ -151,12 +153,9 @@ impl Experiment for Adhoc {
         let middle = f64::from(self.times[0].midpoint(self.times[1]));
         while running.step() {
             if protocol == OUTAGE && running.swarm.seconds() >= middle {
-                running
-                    .swarm
-                    .stations
-                    .iter_mut()
-                    .enumerate()
-                    .for_each(|(at, it)| it.is_off = at % 5 >= 3);
+                for (at, it) in running.swarm.stations.iter_mut().enumerate() {
+                    it.is_off = at % 5 >= 3;
+                }
             }
         }
         measured(&running.outcome())

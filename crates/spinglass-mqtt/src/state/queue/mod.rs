@@ -260,7 +260,9 @@ impl Queue {
         let mut keeps = |queued: &mut Queued| {
             let keeps = is_allowed(&queued.held);
             if !keeps {
-                queued.take_job().into_iter().for_each(|job| job.abandon());
+                if let Some(job) = queued.take_job() {
+                    job.abandon();
+                }
             }
             keeps
         };
@@ -283,7 +285,9 @@ impl Queue {
                 (false, _) => denied.push(*id),
             }
         }
-        denied.into_iter().for_each(|id| drop(self.acknowledge(id)));
+        for id in denied {
+            drop(self.acknowledge(id));
+        }
         self.settle();
         before - self.len()
     }

@@ -28,7 +28,9 @@ pub(super) struct Backlog {
 impl Backlog {
     pub(super) fn of(waiting: &VecDeque<Waiting>) -> Self {
         let mut backlog = Self::default();
-        waiting.iter().for_each(|it| backlog.add(it));
+        for it in waiting.iter() {
+            backlog.add(it);
+        }
         backlog
     }
 
@@ -158,7 +160,11 @@ impl Queue {
                 {
                     found.extend(it.held.id.map(|id| (id, Some(it))));
                 }
-                other => other.into_iter().for_each(|it| self.push_back(it)),
+                other => {
+                    if let Some(it) = other {
+                        self.push_back(it);
+                    }
+                }
             }
         }
         self.backlog = Backlog::of(&self.waiting);

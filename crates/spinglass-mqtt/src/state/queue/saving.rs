@@ -156,8 +156,12 @@ impl Queue {
         while self.waiting.len() > change.kept {
             self.pop_front();
         }
-        front.into_iter().rev().for_each(|entry| self.push_front(entry));
-        back.into_iter().for_each(|entry| self.push_back(entry));
+        for entry in front.into_iter().rev() {
+            self.push_front(entry);
+        }
+        for entry in back {
+            self.push_back(entry);
+        }
         let unacked = change.unacked.into_iter().filter_map(|(id, entry)| match resolve(entry)? {
             Waiting::Message(queued) if id > 0 && queued.qos > 0 => Some((id, queued)),
             _ => None,

@@ -27,9 +27,9 @@ impl World {
     }
 
     fn publish_numbers(&mut self, at: usize, range: Range<usize>) {
-        numbers(range)
-            .iter()
-            .for_each(|it| self.publish(at, Message { qos: 2, ..message("t", it) }));
+        for it in numbers(range).iter() {
+            self.publish(at, Message { qos: 2, ..message("t", it) });
+        }
     }
 
     fn publish_as_switch(&mut self, at: usize, messages: &[(&str, &str)]) {
@@ -317,7 +317,9 @@ fn a_publisher_that_hops_between_healthy_agents_loses_nothing_and_keeps_its_orde
             world.process(hop % 3).state.publish(&link, message("t", number), None).unwrap();
         }
         world.run(3_000);
-        (0..4).for_each(|at| assert_eq!(world.payloads(at), numbers(0..30), "seed {seed}"));
+        for at in 0..4 {
+            assert_eq!(world.payloads(at), numbers(0..30), "seed {seed}");
+        }
     }
 }
 
@@ -361,7 +363,9 @@ fn a_takeover_at_another_agent_treats_the_will_as_a_local_one_does() {
                 world.try_connect(at, Connect { clean_start, ..persistent("device") }).unwrap();
             world.process(at).state.publish(&link, message("status", "online"), None).unwrap();
             world.run(60_000);
-            (0..3).for_each(|it| assert_eq!(world.payloads(it), expected, "at {at}, seen at {it}"));
+            for it in 0..3 {
+                assert_eq!(world.payloads(it), expected, "at {at}, seen at {it}");
+            }
         }
     }
 }

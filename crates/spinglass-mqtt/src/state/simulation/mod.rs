@@ -209,7 +209,9 @@ fn an_old_mqtt_will_does_not_overwrite_the_status_set_under_a_new_client_id() {
         world.run(1_000);
         world.device(1, "second", "status");
         world.run(20_000);
-        world.machines[0].process.iter_mut().for_each(|it| it.state.disconnect(&old, 21_000));
+        for it in world.machines[0].process.iter_mut() {
+            it.state.disconnect(&old, 21_000);
+        }
         world.heal();
         assert_eq!(world.agreed()["status"], "online");
     }
@@ -226,7 +228,9 @@ fn mqtt_session_takeover_at_another_agent_closes_the_old_connection_without_its_
     world.device(1, "device", "status");
     world.run(3_000);
     assert_eq!(old.ended.get(), Some(&Refusal::TakenOver));
-    (0..3).for_each(|at| assert_eq!(world.payloads(at), ["online"]));
+    for at in 0..3 {
+        assert_eq!(world.payloads(at), ["online"]);
+    }
 }
 
 #[test]
@@ -285,7 +289,9 @@ fn the_number_of_lost_messages_is_reported_even_if_the_sender_publishes_no_more(
         let mut world = World::with_history(1, 2, 0);
         let link = subscriber(&mut world.process(1).state, "", "$SYS/broker/gaps");
         world.machines[0].side = 1;
-        (0..count).for_each(|_| world.publish(0, message("lost", "")));
+        for _ in 0..count {
+            world.publish(0, message("lost", ""));
+        }
         world.run(20_000);
         world.heal();
         let received = drain(&mut world.process(1).state, &link);
@@ -347,7 +353,9 @@ fn an_isolated_agent_bounds_its_backlog_and_reports_the_rest_as_a_gap() {
     let link = subscriber(&mut world.process(1).state, "", "$SYS/broker/gaps");
     world.machines[0].side = 1;
     world.run(8_000);
-    (0..30).for_each(|_| world.publish(0, message("large", &"x".repeat(100_000))));
+    for _ in 0..30 {
+        world.publish(0, message("large", &"x".repeat(100_000)));
+    }
     world.heal();
     assert_eq!(world.payloads(1).len(), 11);
     assert!(drain(&mut world.process(1).state, &link)[0].1.contains(r#""messages":19"#));

@@ -105,7 +105,9 @@ impl Roaming {
     fn verify(mut self) {
         self.world.heal();
         self.move_to(0);
-        (0..100).for_each(|_| _ = self.receive(usize::MAX));
+        for _ in 0..100 {
+            self.receive(usize::MAX);
+        }
         let Self { mut world, has_outages, received, origins, .. } = self;
         let missing: Vec<_> = (0..origins.len()).filter(|it| !received.contains(it)).collect();
         assert!(missing.is_empty(), "{missing:?} are missing");

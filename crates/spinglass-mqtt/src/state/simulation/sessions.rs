@@ -86,7 +86,9 @@ fn agents_that_start_partitioned_get_all_missed_messages_or_a_gap_notice_after_h
     {
         let mut world = World::with_history(1, 2, history_bytes);
         world.machines[1].side = 1;
-        (0..2).for_each(|at| world.start(at));
+        for at in 0..2 {
+            world.start(at);
+        }
         let notices = subscriber(&mut world.process(1).state, "", "$SYS/broker/gaps");
         for number in 0..20 {
             world.run(1_000);

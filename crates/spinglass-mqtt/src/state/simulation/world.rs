@@ -192,7 +192,9 @@ impl World {
             version: 0,
             setup,
         };
-        (0..count).for_each(|at| world.start(at));
+        for at in 0..count {
+            world.start(at);
+        }
         world.run(2_000);
         world
     }
@@ -290,7 +292,9 @@ impl World {
             process.items.iter().filter(|(_, it)| it.value.is_some() && it.expires_ms <= self.ms);
         let expired: Vec<_> =
             expired.map(|(id, it)| (id.clone(), Item { value: None, ..*it })).collect();
-        expired.into_iter().for_each(|(id, item)| process.store(id, item));
+        for (id, item) in expired {
+            process.store(id, item);
+        }
     }
 
     /// Returns the broker state of `agent` if it is running and reachable from machine `from`.

@@ -252,7 +252,9 @@ impl Drop for Simulation {
             // The destructors of tasks need a simulation that works.
             return std::mem::forget(WORLD.take());
         }
-        (0..with(|world| world.processes.len())).for_each(|process| Process(process).kill());
+        for process in 0..with(|world| world.processes.len()) {
+            Process(process).kill();
+        }
         WORLD.set(None);
     }
 }

@@ -68,7 +68,9 @@ impl Net {
             if let Some(socket) = self.sockets.get_mut(&to).filter(|it| it.bytes < BUFFER_BYTES) {
                 socket.bytes += datagram.bytes.len();
                 socket.datagrams.push_back(datagram);
-                socket.reader.take().into_iter().for_each(Waker::wake);
+                if let Some(waker) = socket.reader.take() {
+                    waker.wake();
+                }
             }
         }
     }

@@ -123,7 +123,9 @@ impl<M> Holdback<M> {
         (self.count, self.bytes) = (self.count - 1, self.bytes - bytes);
         self.pass(from, cause.number);
         // If it has waited in vain, nothing else waits for the same messages.
-        cause.after.iter().for_each(|(from, number)| self.pass(*from, *number));
+        for (from, number) in cause.after.iter() {
+            self.pass(*from, *number);
+        }
         self.check(from);
         self.unblock(from);
         Some((cause, message))
@@ -157,7 +159,9 @@ impl<M> Holdback<M> {
     /// Rechecks the dependencies of all messages that are blocked on the sender `from`.
     fn unblock(&mut self, from: Tag) {
         let blocked = self.blocked.remove(&from).unwrap_or_default();
-        blocked.into_iter().for_each(|from| self.check(from));
+        for from in blocked {
+            self.check(from);
+        }
     }
 
     fn forget_read(&mut self) {
@@ -261,7 +265,9 @@ mod tests {
     #[test]
     fn the_causal_holdback_queue_bounds_its_bytes_and_tracked_senders() {
         let mut waiting = Holdback::default();
-        (0..5).for_each(|at| waiting.take(START, cause(at, 0, &[(99, 0)]), BYTES_MAX / 4, at));
+        for at in 0..5 {
+            waiting.take(START, cause(at, 0, &[(99, 0)]), BYTES_MAX / 4, at);
+        }
         assert_eq!(waiting.next(START).map(|(_, it)| it), Some(0));
         assert!(waiting.bytes <= BYTES_MAX);
         for at in 0..3 * SENDERS_MAX as u64 {

@@ -60,7 +60,9 @@ impl Topic {
     fn read(&mut self, node: &CoreNode) -> Vec<Event> {
         let mut events = Vec::new();
         let mut emit = |event| events.extend(Event::of(event));
-        self.read.iter_mut().for_each(|reader| node.read_own(reader, &mut emit));
+        for reader in self.read.iter_mut() {
+            node.read_own(reader, &mut emit);
+        }
         events
     }
 }
@@ -79,7 +81,9 @@ impl Echo {
         let known = self.topics.entry(topic.plain()).or_insert(begun);
         known.add(&reader.queue);
         known.is_named = true;
-        self.sending.extend(node.is_sending(topic).then_some(topic.plain()));
+        if node.is_sending(topic) {
+            self.sending.insert(topic.plain());
+        }
     }
 
     /// Subscribes a reader to this member's own messages on all topics that a pattern matches.
@@ -99,14 +103,15 @@ impl Echo {
                     self.names.known(topic, text),
                 );
                 let _ = reader.queue.extend_named(events.into_iter(), Some(&name));
-                self.sending.extend(node.is_sending(topic).then_some(topic));
+                if node.is_sending(topic) {
+                    self.sending.insert(topic);
+                }
             }
         }
         self.patterns.push((pattern, reader));
-        self.sending
-            .clone()
-            .into_iter()
-            .for_each(|topic| self.match_patterns(node, topic, &allows));
+        for topic in self.sending.clone() {
+            self.match_patterns(node, topic, &allows);
+        }
     }
 
     /// Marks a topic for local delivery and attaches matching pattern subscriptions. Call it before

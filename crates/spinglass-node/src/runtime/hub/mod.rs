@@ -159,7 +159,9 @@ impl Hub {
     /// Sets the default fraction of messages that a pattern's subscribers receive.
     pub(crate) fn set_pattern_share(&mut self, pattern: &Pattern, share: Rating) {
         let mut known = self.patterns.iter_mut().filter(|known| known.pattern == *pattern);
-        known.by_ref().for_each(|known| known.share = share);
+        for known in known.by_ref() {
+            known.share = share;
+        }
     }
 
     /// Attaches a newly matched topic to every subscription whose pattern matches its name.
@@ -260,7 +262,9 @@ impl Hub {
         let mut changes = Vec::new();
         for id in std::mem::take(&mut self.deserted) {
             if self.topics.contains_key(&id) {
-                changes.extend(self.named.contains(&id).then(|| (id, Some(self.share(id)))));
+                if self.named.contains(&id) {
+                    changes.push((id, Some(self.share(id))));
+                }
             } else if self.named.remove(&id) {
                 changes.push((id, None));
             }
@@ -281,7 +285,9 @@ impl Hub {
             | CoreEvent::Quarantined { .. }
             | CoreEvent::FalseSummary { .. } => return self.broadcast(event),
         };
-        Event::of(event).into_iter().for_each(|event| self.gather_on(id, event.into()));
+        if let Some(event) = Event::of(event) {
+            self.gather_on(id, event.into());
+        }
     }
 
     pub(crate) fn gather_batch(&mut self, batch: MessageBatch) {
@@ -301,7 +307,9 @@ impl Hub {
             }
             self.temporary.note(&delivery, &self.names);
             topic.events.push(delivery);
-            self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));
+            if !std::mem::replace(&mut topic.is_pending, true) {
+                self.pending.push(id);
+            }
         }
     }
 
@@ -330,7 +338,9 @@ impl Hub {
         let id = stream.topic.plain();
         if let Some(topic) = self.topics.get_mut(&id) {
             self.dropped += topic.hand_over(id, &mut self.deserted);
-            self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));
+            if !std::mem::replace(&mut topic.is_pending, true) {
+                self.pending.push(id);
+            }
             topic.live.raise(stream, until);
             for (Reader { queue, start, .. }, floors) in &mut topic.readers {
                 let is_for_another =
@@ -372,7 +382,9 @@ impl Hub {
         let Some(topic) = self.topics.get_mut(&id) else { return };
         let before = topic.readers.len();
         topic.readers.retain(|(reader, _)| !is_gone(reader));
-        self.deserted.extend((topic.readers.len() < before).then_some(id));
+        if topic.readers.len() < before {
+            self.deserted.insert(id);
+        }
         if topic.readers.is_empty() {
             self.topics.remove(&id);
         }
@@ -390,7 +402,9 @@ impl Hub {
         let has_patterns = !self.patterns.is_empty();
         let is_gone =
             |it: &Reader| it.queue.is_closed() || !has_patterns && !it.wants_member_events;
-        topics.into_iter().for_each(|id| self.remove_readers(id, is_gone));
+        for id in topics {
+            self.remove_readers(id, is_gone);
+        }
     }
 
     /// Ends all subscriptions.
@@ -399,7 +413,9 @@ impl Hub {
         let readers = std::mem::take(&mut self.topics).into_values();
         let readers = readers.flat_map(|topic| topic.readers).map(|it| it.0);
         let patterned = self.patterns.drain(..).flat_map(|patterned| patterned.readers);
-        readers.chain(patterned).for_each(|reader| reader.queue.close());
+        for reader in readers.chain(patterned) {
+            reader.queue.close();
+        }
     }
 }
 
@@ -448,7 +464,9 @@ impl Topic {
             dropped += lost.unwrap_or(0);
             lost.is_some()
         });
-        deserted.extend((readers.len() < before).then_some(id));
+        if readers.len() < before {
+            deserted.insert(id);
+        }
         events.clear();
         dropped
     }
@@ -499,7 +517,9 @@ mod tests {
         let (mut hub, (reader, mut subscription)) = (Hub::default(), subscribed());
         hub.add_pattern(Pattern::new("#").expect("valid pattern"), Rating::ALL, reader);
         let (text, issuer): (Arc<str>, _) = ("a".into(), MemberId([7; 16]));
-        (1..4).for_each(|topic| hub.meet(TopicId([topic; 8]), &text));
+        for topic in 1..4 {
+            hub.meet(TopicId([topic; 8]), &text);
+        }
         for zone in ["/usa", "/eu"] {
             hub.gather(CoreEvent::FalseSummary { zone: zone.into(), issuer });
         }

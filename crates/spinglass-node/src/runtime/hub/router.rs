@@ -70,8 +70,12 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         queue.extend(self.driver.node().evicted_retained(&pattern).into_iter().map(Event::Gap));
         let hub = self.host.as_mut();
         hub.add_pattern(pattern, share, reader);
-        hub.take_met().iter().for_each(|(topic, text)| hub.meet(*topic, text));
-        hub.topics_of(&queue).into_iter().for_each(|topic| self.driver.replay(self.now, topic));
+        for (topic, text) in hub.take_met().iter() {
+            hub.meet(*topic, text);
+        }
+        for topic in hub.topics_of(&queue) {
+            self.driver.replay(self.now, topic);
+        }
         self.flush_replays(queue);
     }
 

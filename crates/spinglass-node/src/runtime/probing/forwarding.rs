@@ -208,7 +208,9 @@ mod tests {
         let (mut it, alarms) = (Forwarding::new(), Alarms::default());
         let send = |it: &mut Forwarding, host, count, now| {
             let request = Envelope::Request { token: token(&it.secret, at(host)), target: at(2) };
-            (0..count).for_each(|_| _ = receive(it, at(host), request, now));
+            for _ in 0..count {
+                receive(it, at(host), request, now);
+            }
             it.on_tick(&alarms, now);
             (sent(it).iter().map(|(_, bytes)| bytes / 1008).sum::<usize>(), alarms.is_raised(KIND))
         };

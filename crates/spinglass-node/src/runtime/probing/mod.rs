@@ -195,9 +195,13 @@ impl Prober {
             signals.extend(self.on_signal(signal, driver.node(), host, at, &mut out));
         }
         let finding = self.search(driver.node_mut(), host, (&signals, is_tick), at, &mut out);
-        finding.into_iter().for_each(|finding| self.publish(finding, driver, now));
+        if let Some(finding) = finding {
+            self.publish(finding, driver, now);
+        }
         self.black_holes.step(driver.node().longest_rtt(), at, &mut out);
-        out.into_iter().for_each(|outgoing| send(outgoing, driver, host, now));
+        for outgoing in out {
+            send(outgoing, driver, host, now);
+        }
     }
 
     fn on_tick(

@@ -177,7 +177,9 @@ impl BlackHoles {
                 test.controls.push(passed);
                 // Halves, quarters and so on, in turns, so that a lost probe misleads no search.
                 let between = passed + ((self.full - passed) >> (1 + test.steps % 5));
-                out.extend((between > passed).then(|| test.probe(between)));
+                if between > passed {
+                    out.push(test.probe(between));
+                }
             }
         }
         (test.steps, test.silent_steps) = (test.steps + 1, test.silent_steps + 1);

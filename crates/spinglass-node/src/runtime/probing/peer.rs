@@ -249,7 +249,9 @@ impl Peer {
         let is_confirmed = self.is_confirmed();
         let interval = self.best(name).map_or(cx.interval, |it| it.interval(cx));
         let wait = interval.saturating_mul(1 << round.min(u16::BITS)).min(RETRY_INTERVAL_MAX);
-        self.search.iter_mut().for_each(|it| (it.round, it.due) = (round + 1, cx.now + wait));
+        for it in self.search.iter_mut() {
+            (it.round, it.due) = (round + 1, cx.now + wait);
+        }
         self.challenged = Some(cx.now);
         self.sent_bytes = cx.traffic.get(name).map_or(0, |it| it.sent_bytes);
         let is_wanted = |path: Path| match path {

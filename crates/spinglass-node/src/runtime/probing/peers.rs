@@ -231,7 +231,9 @@ impl Peers {
     /// Moves a member's path from the address that it advertised to its new one.
     fn rename(&mut self, member: MemberId, from: SocketAddr, to: SocketAddr, cx: &Cx<'_>) {
         let paths = self.peers.values_mut().flat_map(|peer| &mut peer.paths);
-        paths.filter(|it| it.member == member).for_each(|it| it.name = to);
+        for it in paths.filter(|it| it.member == member) {
+            it.name = to;
+        }
         let Some(old) = self.peers.get_mut(&from) else { return };
         let Some(path) = old.paths.extract_if(.., |it| it.member == member).next() else { return };
         if old.paths.is_empty() {
@@ -382,9 +384,9 @@ impl Peers {
             let is_waiting = peer.search.is_none_or(|search| search.round >= ROUNDS);
             if !is_validated(self, back) {
                 counter = self.offer(name, back, credit, cx).map(|nonce| (nonce, back));
-                self.peers.get_mut(&name).filter(|_| is_waiting).into_iter().for_each(|peer| {
+                if let Some(peer) = self.peers.get_mut(&name).filter(|_| is_waiting) {
                     peer.start(false, cx);
-                });
+                }
             }
         }
         if local != source {
@@ -440,7 +442,9 @@ impl Peers {
         if former.zip(observed).is_some_and(|(former, present)| former.0 != present.0) {
             // A NAT has mapped this member anew, so no forwarder's token is valid.
             let all = self.peers.values_mut().flat_map(|peer| &mut peer.paths);
-            all.for_each(|it| it.confirmed = None);
+            for it in all {
+                it.confirmed = None;
+            }
         }
         let region = from.region.clone();
         let (since, confirmed, unanswered_since) = (now, Some(now), None);

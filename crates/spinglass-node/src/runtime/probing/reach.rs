@@ -105,7 +105,9 @@ impl Reach {
 
     /// Repeats the tests, since they were of another address.
     pub(super) fn restart(&mut self) {
-        self.tests.values_mut().for_each(|test| test.stage = Stage::new());
+        for test in self.tests.values_mut() {
+            test.stage = Stage::new();
+        }
         self.filtering = Filtering::default();
     }
 

@@ -106,7 +106,9 @@ impl<'a> Run<'a> {
         let (mut world, machines) = group.make();
         let troubled = Troubled::of(group.parameters);
         let topic = world.topic("pace");
-        (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
+        for member in 0..members {
+            world.subscribe(member, topic, Start::Live);
+        }
         let healthy = |member: usize| (member < troubled.first()).then(Receiver::default);
         let meter = Meter {
             start: 0,

@@ -70,7 +70,9 @@ impl Knobs {
             half = (half..agents.len()).find(|at| region(*at) != region(at - 1)).unwrap_or(half);
         }
         for agent in agents.into_iter().skip(half) {
-            halves.iter_mut().skip(agent).take(1).for_each(|half| *half = 1);
+            for half in halves.iter_mut().skip(agent).take(1) {
+                *half = 1;
+            }
         }
         halves
     }

@@ -174,7 +174,9 @@ fn simulate(
         let (simulation, network) = (Simulation::new(seed), Sites(Rc::new(state.into())));
         let (count, test) = (CENTRE + sites * site_size, test.clone());
         simulation.set_network(network.clone());
-        (0..count).for_each(|machine| simulation.add_machine(machine, ip_of(machine), 0));
+        for machine in 0..count {
+            simulation.add_machine(machine, ip_of(machine), 0);
+        }
         simulation.block_on(async move {
             let mut machines = Vec::new();
             for machine in 0..count {

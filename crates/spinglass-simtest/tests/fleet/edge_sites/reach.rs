@@ -39,7 +39,9 @@ async fn delays(
     let expected = count * publishers.len();
     let receivers: Vec<_> = subscribers.iter().map(|it| it.receive(expected)).collect();
     sleep(10 * S).await;
-    publishers.iter().for_each(|publisher| publisher.publish(count));
+    for publisher in publishers.iter() {
+        publisher.publish(count);
+    }
     meanwhile.await;
     let mut all = Vec::new();
     for (index, receiver) in receivers.into_iter().enumerate() {

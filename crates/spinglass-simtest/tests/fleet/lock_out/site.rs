@@ -36,7 +36,9 @@ impl net::Network for LossyLan {
         _: usize,
         arrivals: &mut Vec<Duration>,
     ) {
-        arrivals.extend((!dice::chance(0.02)).then_some(now + LOCAL_DELAY));
+        if !dice::chance(0.02) {
+            arrivals.push(now + LOCAL_DELAY);
+        }
     }
 }
 
@@ -61,7 +63,9 @@ pub(super) fn simulate(scenario: impl AsyncFn(&mut Site) + Copy + 'static) {
         let simulation = Simulation::new(seed);
         dice::reseed(seed);
         simulation.set_network(LossyLan);
-        (0..MACHINES).for_each(|machine| simulation.add_machine(machine, ip_of(machine), 0));
+        for machine in 0..MACHINES {
+            simulation.add_machine(machine, ip_of(machine), 0);
+        }
         let mut site = Site::new(seed.is_multiple_of(2).then_some([7; 32]));
         simulation.block_on(async move { scenario(&mut site).await });
     }
@@ -121,7 +125,9 @@ impl Site {
 
     fn certify_all(&mut self) {
         fs::write(self.folder.join("root.crt"), self.authority.certificate().pem()).unwrap();
-        (0..MACHINES).for_each(|machine| self.certify(machine, 30 * DAY_S));
+        for machine in 0..MACHINES {
+            self.certify(machine, 30 * DAY_S);
+        }
     }
 
     pub(super) fn certify(&mut self, machine: usize, seconds: u64) {
@@ -257,7 +263,9 @@ impl Site {
         for machine in machines.iter().copied() {
             let (own, mut listed) = (self.epoch(machine).await, Vec::new());
             for other in self.running.keys().copied() {
-                listed.extend(self.lists(machine, other).await.then_some(other));
+                if self.lists(machine, other).await {
+                    listed.push(other);
+                }
             }
             if own != epoch || listed != machines {
                 return Some(format!("a{machine} is in epoch {own} and lists {listed:?}"));

@@ -50,7 +50,9 @@ fn simulate<F: Future<Output = ()> + 'static>(seed: u64, scenario: impl FnOnce(S
     let (simulation, sides) = (Simulation::new(seed), Sides::default());
     dice::reseed(seed);
     simulation.set_network(sides.clone());
-    (0..MACHINES).for_each(|machine| simulation.add_machine(machine, ip_of(machine), 0));
+    for machine in 0..MACHINES {
+        simulation.add_machine(machine, ip_of(machine), 0);
+    }
     simulation.block_on(scenario(sides));
 }
 
@@ -236,7 +238,9 @@ fn new_servers_learn_of_the_lost_store_from_a_client_that_meets_them_late() {
             let old = start_all([server(), server(), server(), client]).await;
             assert!(old[3].can_write().await);
             sides.set([0, 0, 0, 1, 0]);
-            old[..3].iter().for_each(|server| server.process.kill());
+            for server in old[..3].iter() {
+                server.process.kill();
+            }
             let new = start_all([server(), server(), server()]).await;
             sides.set([0; MACHINES]);
             sleep(60 * S).await;

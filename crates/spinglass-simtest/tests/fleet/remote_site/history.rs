@@ -91,7 +91,9 @@ impl Scenario {
             for number in 0..4 {
                 let subscriber = subscriber.take_if(|_| number == machine);
                 let (done, receiver) = tokio::sync::oneshot::channel();
-                result.extend(subscriber.is_some().then_some(receiver));
+                if subscriber.is_some() {
+                    result.push(receiver);
+                }
                 drop(spawn(number, async move {
                     let node =
                         builder(number).history_bytes_max(history_bytes).start().await.unwrap();

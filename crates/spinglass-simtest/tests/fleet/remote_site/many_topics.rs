@@ -105,7 +105,9 @@ fn no_message_is_lost_when_many_topics_together_overload_a_link() {
                 let (missing, goodput) = case.run(seed);
                 println!("{case:?}, seed {seed}: {missing} missing, goodput {goodput:.2}");
                 // With a queue of 10 ms, about one run in a hundred is just below 0.3.
-                failed.extend((missing > 0 || goodput < 0.25).then_some((case, seed)));
+                if missing > 0 || goodput < 0.25 {
+                    failed.push((case, seed));
+                }
             }
         }
     }

@@ -92,7 +92,9 @@ impl net::Network for Link {
         self.longest_wait.set(self.longest_wait.get().max(busy_until.saturating_sub(now)));
         *busy_until = now.max(*busy_until) + self.byte_time * (bytes + HEADER_BYTES) as u32;
         let delay = self.round_trip / 2 + self.upload_delay.get() * is_up.into();
-        arrivals.extend((!dice::chance(self.loss)).then_some(*busy_until + delay));
+        if !dice::chance(self.loss) {
+            arrivals.push(*busy_until + delay);
+        }
     }
 }
 
@@ -105,7 +107,9 @@ fn simulation_with(seed: u64, machines: usize, link: &Link) -> Simulation {
     let simulation = Simulation::new(seed);
     dice::reseed(seed);
     simulation.set_network(link.clone());
-    (0..machines).for_each(|machine| simulation.add_machine(machine, ip_of(machine), 0));
+    for machine in 0..machines {
+        simulation.add_machine(machine, ip_of(machine), 0);
+    }
     simulation
 }
 

@@ -189,7 +189,9 @@ fn missed_mqtt_messages_cross_a_regions_link_only_once_for_all_of_its_agents() {
             cut_off.set(Some(SEED));
             sleep(10 * S).await;
             let mut client = broker.connect(login(SEED)).unwrap();
-            (0..400).for_each(|_| publish(&mut client, "t", BYTES / 400));
+            for _ in 0..400 {
+                publish(&mut client, "t", BYTES / 400);
+            }
             sleep(45 * S).await;
             cut_off.set(None);
             carried.set(0);

@@ -34,7 +34,9 @@ fn with_each_crash<T: 'static>(
     let run = |(seed, crashed)| {
         let (simulation, link) = simulation(seed, 4, round_trip);
         simulation.block_on(async move {
-            (SEED..4).for_each(start_server);
+            for machine in SEED..4 {
+                start_server(machine);
+            }
             let result = start(REMOTE, Some(VotingRole::Client), async move |store| {
                 sleep(20 * S).await;
                 client(store).await
@@ -79,7 +81,9 @@ fn a_write_to_a_lost_server_fails_early_and_the_next_one_succeeds() {
 fn the_store_reports_no_quorum_while_its_only_other_voter_catches_up() {
     let link = Link { round_trip: 80 * MS, byte_time: 8 * MS / 1_000, ..Link::default() };
     let states = simulation_with(1, 3, &link).block_on(async move {
-        [REMOTE, 2].into_iter().for_each(start_server);
+        for machine in [REMOTE, 2] {
+            start_server(machine);
+        }
         let leader = start(SEED, Some(VotingRole::Server), async move |store| {
             sleep(10 * S).await;
             store.set("key", "value", None).await.unwrap();

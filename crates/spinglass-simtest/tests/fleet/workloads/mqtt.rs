@@ -85,7 +85,9 @@ async fn publish(client: &mut Client, topic: &str, payload: Vec<u8>, retain: boo
 async fn receive(client: &mut Client) -> Result<Vec<Option<Id>>, Refusal> {
     let mut deliveries: Vec<Delivery> = Vec::new();
     poll_fn(|cx| client.poll_deliveries(cx, &mut deliveries)).await?;
-    deliveries.iter().filter_map(|it| it.packet_id).for_each(|id| client.acknowledge(id));
+    for id in deliveries.iter().filter_map(|it| it.packet_id) {
+        client.acknowledge(id);
+    }
     let messages = deliveries.iter().filter(|it| !it.is_release).map(|it| &it.message);
     Ok(messages.map(|it| (*it.topic != *GAPS).then(|| decode(&it.payload))).collect())
 }
@@ -103,7 +105,9 @@ impl Mqtt {
     pub(super) fn start(world: Rc<World>) -> Rc<Self> {
         let (published, roamed, retained, sessions, saved_until) = Default::default();
         let mqtt = Rc::new(Self { world, published, roamed, retained, sessions, saved_until });
-        (0..SUBSCRIBERS).for_each(|it| dice::spawn(Rc::clone(&mqtt).keep_connecting(it)));
+        for it in 0..SUBSCRIBERS {
+            dice::spawn(Rc::clone(&mqtt).keep_connecting(it));
+        }
         if mqtt.world.plan.features.mqtt_roaming {
             dice::spawn(Rc::clone(&mqtt).keep_roaming());
         }
@@ -212,7 +216,9 @@ impl Mqtt {
         };
         let receive_all = async {
             while let Ok(ids) = receive(&mut client).await {
-                ids.into_iter().for_each(|id| self.on_message(subscriber, id));
+                for id in ids {
+                    self.on_message(subscriber, id);
+                }
             }
         };
         tokio::select! {

@@ -200,7 +200,9 @@ impl Engine {
             return;
         }
         let silent = lacking.asked.take().filter(|(_, times)| *times < QUESTIONS_MAX);
-        silent.into_iter().for_each(|silent| lacking.others.insert(0, silent));
+        if let Some(silent) = silent {
+            lacking.others.insert(0, silent);
+        }
         if let Some((to, times)) = lacking.others.pop() {
             lacking.asked = Some((to, times + 1));
             calls.push((sender, rest.from));

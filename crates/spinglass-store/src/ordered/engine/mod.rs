@@ -586,7 +586,9 @@ impl Engine {
             }
             let delivery = self.member.poll_delivery(now);
             let is_last = delivery.is_none();
-            delivery.into_iter().for_each(|delivery| self.deliver(now, delivery));
+            if let Some(delivery) = delivery {
+                self.deliver(now, delivery);
+            }
             if self.member.protocol().is_witness() {
                 self.pass(now);
             }

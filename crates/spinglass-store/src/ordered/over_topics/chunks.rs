@@ -124,7 +124,9 @@ impl ChunkTransfer {
             return None;
         }
         fetched.deadline = now + PATIENCE;
-        fetched.window.iter_mut().for_each(|window| window.on_chunk(now, from));
+        for window in fetched.window.iter_mut() {
+            window.on_chunk(now, from);
+        }
         fetched.bytes.extend_from_slice(part);
         if fetched.bytes.len() < size {
             return None;

@@ -259,9 +259,9 @@ impl Cluster {
     pub(super) async fn crash(&mut self, machines: &[usize]) {
         note(format_args!("crash {machines:?}"));
         if chance(60) {
-            machines.iter().for_each(|at| {
+            for at in machines.iter() {
                 self.agent(*at).process.enter(|| simulated::with_disk(Disk::fail_soon));
-            });
+            }
             env::sleep(between(0, 500)).await;
         }
         for machine in machines {
@@ -314,10 +314,16 @@ impl Cluster {
         note(format_args!("damage the log of {machine}"));
         let (zeroes, bit) = (chance(50), below(8 * 60));
         Self::disk(machine, |disk| match disk.content_mut(Path::new(LOG)) {
-            Some(log) if zeroes => log.iter_mut().take(512).for_each(|byte| *byte = 0),
+            Some(log) if zeroes => {
+                for byte in log.iter_mut().take(512) {
+                    *byte = 0;
+                }
+            }
             // The digit of the version is left alone.
             Some(log) if bit / 8 != 17 && bit / 8 != 18 => {
-                log.iter_mut().skip(bit / 8).take(1).for_each(|byte| *byte ^= 1 << (bit % 8));
+                for byte in log.iter_mut().skip(bit / 8).take(1) {
+                    *byte ^= 1 << (bit % 8);
+                }
             }
             _ => (),
         });

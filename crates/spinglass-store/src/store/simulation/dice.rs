@@ -59,6 +59,8 @@ pub(super) fn between(least: u64, most: u64) -> Duration {
 }
 
 pub(super) fn shuffled<T>(mut items: Vec<T>) -> Vec<T> {
-    (1..items.len()).for_each(|at| items.swap(at, below(at + 1)));
+    for at in 1..items.len() {
+        items.swap(at, below(at + 1));
+    }
     items
 }

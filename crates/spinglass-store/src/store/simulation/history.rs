@@ -197,14 +197,18 @@ impl History {
             0..=2 => self.cut(some, rest, duration, was_settled).await,
             3 => {
                 note(format_args!("pause {some:?} for {duration:?}"));
-                some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(true));
+                for at in some.iter() {
+                    self.cluster.agent(*at).process.set_paused(true);
+                }
                 sleep(duration).await;
                 if rest.is_empty() {
                     // A tick counts a little of a pause.
                     self.cluster.ledger.borrow_mut().blackout +=
                         duration.saturating_sub(Duration::from_secs(6));
                 }
-                some.iter().for_each(|at| self.cluster.agent(*at).process.set_paused(false));
+                for at in some.iter() {
+                    self.cluster.agent(*at).process.set_paused(false);
+                }
             }
             4 | 5 => self.outage(&durable, duration).await,
             6 => self.rolling_restart(&all).await,
@@ -270,7 +274,9 @@ impl History {
         // Agents without a disk return last, since they may found a store while they are alone.
         self.cluster.crash(&others).await;
         self.outage(&durable, duration).await;
-        others.into_iter().for_each(|machine| self.cluster.start(machine, true));
+        for machine in others {
+            self.cluster.start(machine, true);
+        }
     }
 
     /// Runs a copy of an agent's disk beside it for a while, if the store can do without both.

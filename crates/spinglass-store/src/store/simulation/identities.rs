@@ -63,7 +63,9 @@ fn a_client_that_was_off_during_a_recovery_joins_the_new_store_and_sees_revision
         cluster.crash(&[1, 2]).await;
         sleep(12 * S).await;
         recover(&cluster, 0).await.unwrap();
-        (1..3).for_each(|server| cluster.start(server, true));
+        for server in 1..3 {
+            cluster.start(server, true);
+        }
         let before = set(&cluster, client, "key/old").await;
         sleep(5 * S).await;
         cluster.stop_as(&[client], true).await;

@@ -147,7 +147,9 @@ impl Ledger {
     pub(super) fn check_end(&self) {
         for book in self.books.values() {
             book.check_end();
-            self.given_up.iter().for_each(|(value, at)| book.check_given_up(value, *at));
+            for (value, at) in self.given_up.iter() {
+                book.check_given_up(value, *at);
+            }
         }
     }
 }
@@ -178,7 +180,9 @@ impl Book {
     }
 
     pub(super) fn read(&mut self, key: &str, entry: Option<&Entry>, floor: Option<&Position>) {
-        entry.iter().for_each(|entry| self.change(entry.revision, key, Some(&entry.value)));
+        for entry in entry.iter() {
+            self.change(entry.revision, key, Some(&entry.value));
+        }
         self.saw(key, entry.map(|entry| entry.revision).unwrap_or_default(), floor);
     }
 

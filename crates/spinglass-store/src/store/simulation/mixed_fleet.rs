@@ -89,7 +89,9 @@ impl Fleet {
     async fn repair(&mut self) {
         note(format_args!("repair"));
         self.cluster.network.heal();
-        self.faulty.drain(..).for_each(|at| Cluster::disk(at, |disk| disk.is_hung = false));
+        for at in self.faulty.drain(..) {
+            Cluster::disk(at, |disk| disk.is_hung = false);
+        }
         for node in shuffled((0..self.cluster.machines.len()).collect()) {
             if self.cluster.machines[node].agent.is_none() {
                 self.cluster.start(node, true);

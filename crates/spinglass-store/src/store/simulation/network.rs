@@ -178,7 +178,9 @@ impl State {
         let now = simulated::time();
         let is_up = |it: &Entry| !it.host.process.is_dead() && !it.host.process.is_paused();
         let up: Vec<usize> = (0..self.hosts.len()).filter(|it| is_up(&self.hosts[*it])).collect();
-        up.iter().for_each(|at| self.follow_twin(*at, now));
+        for at in up.iter() {
+            self.follow_twin(*at, now);
+        }
         for (a, b) in up.iter().flat_map(|a| up.iter().map(move |b| (*a, *b))) {
             if a == b || !self.is_open(a, b) || !self.is_open(b, a) {
                 continue;
@@ -195,10 +197,9 @@ impl State {
                     id == other.host.id && incarnation < other.host.incarnation
                 };
                 let earlier = (!is_known).then(|| one.members.keys().copied().find(is_earlier));
-                earlier
-                    .flatten()
-                    .into_iter()
-                    .for_each(|it| self.remove(a, it, DownReason::Restarted));
+                if let Some(it) = earlier.flatten() {
+                    self.remove(a, it, DownReason::Restarted);
+                }
                 self.hosts[a].members.insert(b, now);
             }
         }
@@ -210,7 +211,9 @@ impl State {
                 members.values().max().is_some_and(|last_seen| now - *last_seen > CUT_OFF_AFTER);
             // It takes two observers to remove a member.
             if members.values().any(|last_seen| *last_seen == now) {
-                silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
+                for gone in silent {
+                    self.remove(at, gone, DownReason::Silent);
+                }
             }
             let others = self.hosts[at].members.keys().map(|it| &self.hosts[*it]);
             let (stores, others): (Vec<_>, Vec<_>) = others.partition(|it| it.runs_store);
@@ -356,7 +359,9 @@ impl Network {
                     state.hosts[host].subscriptions.push((topic, since, queue));
                 }
             }
-            messages.drain(..).for_each(|(topic, draft)| state.send(host, topic, draft));
+            for (topic, draft) in messages.drain(..) {
+                state.send(host, topic, draft);
+            }
             self.0.1.notify_one();
         }
     }

@@ -161,7 +161,9 @@ fn busy_clients_see_no_stale_value_across_short_faults() {
             let dice = Dice::fork();
             |client: Client| client.use_keys(dice, 0..40)
         };
-        cluster.up().into_iter().for_each(|at| drop(cluster.begin_at(at, use_keys())));
+        for at in cluster.up() {
+            drop(cluster.begin_at(at, use_keys()));
+        }
         for _ in 0..6 {
             sleep(between(200, 1_000)).await;
             let all = shuffled(cluster.up());
@@ -169,7 +171,11 @@ fn busy_clients_see_no_stale_value_across_short_faults() {
             match below(5) {
                 0 => cut(&cluster, some, rest),
                 1 => cluster.network.block(&rest[1..], some),
-                2 => some.iter().for_each(|at| cluster.agent(*at).process.set_paused(true)),
+                2 => {
+                    for at in some.iter() {
+                        cluster.agent(*at).process.set_paused(true);
+                    }
+                }
                 3 => cluster.crash(some).await,
                 _ => cluster.stop(&some[..1]).await,
             }

@@ -138,12 +138,16 @@ fn a_long_log_is_replayed_after_a_power_failure() {
             cluster.crash(&[0, 1, 2]).await;
             let log_bytes = Cluster::log_bytes(1);
             assert!(log_bytes >= log_bytes_min, "the log was compacted to {log_bytes} bytes");
-            [2, 1].into_iter().for_each(|machine| cluster.start(machine, true));
+            for machine in [2, 1] {
+                cluster.start(machine, true);
+            }
             cluster.expect_service(&[1, 2], SERVICE_WITHIN).await;
             let all = cluster.at(1, |it| async move { it.store.list("key/").await.unwrap() }).await;
             assert_eq!(all.iter().map(|(_, entry)| entry.revision).max(), Some(last));
             cluster.crash(&[1, 2]).await;
-            (0..3).for_each(|at| Cluster::disk(at, |disk| *disk = Default::default()));
+            for at in 0..3 {
+                Cluster::disk(at, |disk| *disk = Default::default());
+            }
         }
     });
 }
@@ -181,7 +185,9 @@ fn an_agent_that_left_recovers_the_store_from_its_latest_copy() {
         let before = set(&cluster, 1, "key/late").await;
         cluster.stop(&[1]).await;
         cluster.crash(&[2]).await;
-        (0..2).for_each(|machine| cluster.start(machine, true));
+        for machine in 0..2 {
+            cluster.start(machine, true);
+        }
         let read =
             cluster.at(0, |it| async move { timeout(30 * S, it.store.get("key/late")).await });
         assert_eq!(read.await, None, "it must not found another store");
@@ -233,7 +239,9 @@ fn any_majority_restores_the_store_after_all_agents_stopped_at_once() {
         set(&cluster, 0, "key/kept").await;
         cluster.stop(&[0, 1, 2]).await;
         let absent = below(3);
-        (0..3).filter(|at| *at != absent).for_each(|machine| cluster.start(machine, true));
+        for machine in (0..3).filter(|at| *at != absent) {
+            cluster.start(machine, true);
+        }
         let present = cluster.up()[0];
         assert_eq!(keys(&cluster, present, "key/").await, ["key/kept"]);
         assert_eq!(cluster.store(present).report().role, StoreRole::Keeper);
@@ -367,7 +375,9 @@ fn after_a_recovery_returning_voters_save_their_lost_writes_and_old_watches_rese
             "{event:?}"
         );
         cluster.network.heal();
-        (1..2 + below(2)).for_each(|machine| cluster.start(machine, true));
+        for machine in 1..2 + below(2) {
+            cluster.start(machine, true);
+        }
         cluster.until(20 * S, "the alarm", |it| it.alarms(0) == ["store_displaced"]).await;
         assert!(cluster.saved_keys().contains("key/lost"));
     });
@@ -380,7 +390,9 @@ fn the_last_voter_to_stop_does_not_serve_stale_data_after_others_recover_the_sto
         for machine in 0..3 {
             cluster.stop(&[machine]).await;
         }
-        (0..2).for_each(|machine| cluster.start(machine, true));
+        for machine in 0..2 {
+            cluster.start(machine, true);
+        }
         sleep(5 * S).await;
         recover(&cluster, 1).await.unwrap();
         set(&cluster, 0, "key/new").await;
@@ -443,7 +455,9 @@ fn a_voter_that_leaves_does_not_remove_crashed_voters_from_the_configuration() {
         let others = shuffled(others);
         cluster.crash(&others[1..]).await;
         cluster.stop(&others[..1]).await;
-        others[2..].iter().for_each(|machine| cluster.start(*machine, true));
+        for machine in others[2..].iter() {
+            cluster.start(*machine, true);
+        }
         cluster.expect_service(&[leader], SERVICE_WITHIN).await;
     });
 }

@@ -75,7 +75,9 @@ fn a_store_spanning_three_machines_has_one_voter_per_machine() {
             let agent = cluster.add(true, 0, false);
             cluster.machines[agent].hardware = hardware;
         }
-        (0..5).for_each(|agent| cluster.start(agent, true));
+        for agent in 0..5 {
+            cluster.start(agent, true);
+        }
         cluster.expect_service(&cluster.up(), SERVICE_WITHIN).await;
         expect_keepers(&cluster, &[0, 1, 2, 3, 4], 0).await;
         cluster.start(5, true);
@@ -315,7 +317,9 @@ fn voters_with_slow_disks_elect_a_stable_leader() {
         let (leader, others) = leader(&cluster);
         let delay = between(100, 1_000);
         note(format_args!("each write takes {delay:?}"));
-        others.iter().for_each(|at| Cluster::disk(*at, |disk| disk.delay = delay));
+        for at in others.iter() {
+            Cluster::disk(*at, |disk| disk.delay = delay);
+        }
         cluster.crash(&[leader]).await;
         let write = |it: Client| async move {
             for _ in 0..10 {
@@ -363,7 +367,9 @@ fn a_store_created_by_library_nodes_during_an_outage_does_not_replace_the_agents
         for _ in 0..20 {
             set(&cluster, count, "key/of a program").await;
         }
-        (0..count).for_each(|server| cluster.start(server, true));
+        for server in 0..count {
+            cluster.start(server, true);
+        }
         let has_alarm = |it: &Cluster| it.alarms(0).contains(&"store_displaced");
         cluster.until(PLACED_WITHIN, "the stores have met", has_alarm).await;
         assert_eq!(keys(&cluster, 0, "key/").await, ["key/kept"]);

@@ -98,7 +98,9 @@ impl Facts {
 
 impl Supervisor {
     pub(super) fn dismiss(&mut self) {
-        self.facts.formers.iter_mut().for_each(|former| former.is_alarming = false);
+        for former in self.facts.formers.iter_mut() {
+            former.is_alarming = false;
+        }
         self.facts.health.was_replicated = false;
         self.node.shared().alarms.clear(LOG);
     }

@@ -167,7 +167,9 @@ impl Supervisor {
                 () = replica_changed(self.running.as_ref().zip(status)) => (),
                 () = pause => (),
             }
-            events.drain(..).for_each(|event| self.on_event(event));
+            for event in events.drain(..) {
+                self.on_event(event);
+            }
         }
         self.link.files.retry().await;
         self.close_program_log().await;
@@ -216,7 +218,11 @@ impl Supervisor {
         let topics = own.into_iter().chain(shared);
         self.node
             .shared()
-            .act(|driver, now| topics.for_each(|it| driver.skip_stale(now, it)))
+            .act(|driver, now| {
+                for it in topics {
+                    driver.skip_stale(now, it);
+                }
+            })
             .await;
     }
 

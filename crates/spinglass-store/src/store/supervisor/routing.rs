@@ -48,7 +48,9 @@ impl Supervisor {
         // Only a server's own region sees its failure, but all get the leader's report.
         let lost = member_ids(facts.leader(SILENCE).map_or(&[], |it| &it.lost_keepers));
         let failing = facts.failing_keepers();
-        lost.iter().for_each(|server| client.on_server_down(*server));
+        for server in lost.iter() {
+            client.on_server_down(*server);
+        }
         if let Some(remote) = &self.router.remote {
             let has_failed = lost.contains(&remote.server)
                 || failing.contains(&remote.server) && self.link.leases.are_late();

@@ -103,7 +103,9 @@ impl Grid {
 #[test]
 fn frequency_settles_at_the_droop_value_after_a_generator_trips() {
     let settles = |grid: &mut Grid, seconds, hz: f64| {
-        (0..seconds * RATE).for_each(|_| grid.step());
+        for _ in 0..seconds * RATE {
+            grid.step();
+        }
         (1..=39).all(|bus| (f64::from(grid.read(bus).hz) - hz).abs() < 0.005)
     };
     let mut grid = Grid::new();

@@ -344,8 +344,12 @@ impl Replica {
                 wasteful.push(id.clone());
             }
         }
-        ended.iter().for_each(|id| self.forget(id));
-        wasteful.iter().for_each(|id| self.compact(id, now));
+        for id in ended.iter() {
+            self.forget(id);
+        }
+        for id in wasteful.iter() {
+            self.compact(id, now);
+        }
         self.run_timers(now);
     }
 }

@@ -169,7 +169,9 @@ impl Records {
     /// hashes in each.
     pub(super) fn buckets(&self, count: usize) -> Vec<u64> {
         let mut buckets = vec![0; count];
-        self.all().for_each(|record| buckets[bucket(record, count)] ^= record.fingerprint);
+        for record in self.all() {
+            buckets[bucket(record, count)] ^= record.fingerprint;
+        }
         buckets
     }
 

@@ -93,7 +93,9 @@ impl Replica {
             return Some(answer);
         }
         let mut queue = Queue::default();
-        records.iter().for_each(|record| queue.push(record));
+        for record in records.iter() {
+            queue.push(record);
+        }
         let batches = std::iter::from_fn(|| source.batch(&id.0, queue.pop_batch(), id.1 == own));
         answer.extend(batches.map(Message::Batch).chain([Message::PageEnd(end)]));
         Some(answer)
@@ -109,7 +111,9 @@ impl Replica {
             source.announce_at = now.ms;
         }
         let is_due = |record: &&Arc<Record>| self.repaired.insert(record.fingerprint);
-        records.iter().filter(is_due).for_each(|record| source.repairs.push(record));
+        for record in records.iter().filter(is_due) {
+            source.repairs.push(record);
+        }
         source.page_ends.retain(|it| it.requester != requester);
         source.page_ends.truncate(REQUESTERS_MAX - 1);
         source.page_ends.push(end);

@@ -207,7 +207,9 @@ impl Replica {
                 .fetch
                 .take_if(|it| now.ms > it.last_seen_at + FETCH_TIMEOUT_MS && !is_reachable(it));
             let is_due = source.is_announced_by(now.ms, now);
-            due_topics.extend(is_due.then(|| Arc::clone(topic)));
+            if is_due {
+                due_topics.insert(Arc::clone(topic));
+            }
         }
         for ((topic, publisher), source) in &mut self.sources {
             // An answer to a new follower waits for its publisher's.

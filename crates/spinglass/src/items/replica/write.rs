@@ -29,7 +29,9 @@ impl Replica {
     /// Delays compaction by `RECOVERY_MS`. Called while this member is partitioned, and so may lack
     /// some of its own earlier records.
     pub(in crate::items) fn postpone_checkpoints(&mut self, now: Now) {
-        self.sources.values_mut().for_each(|source| source.recovering_until = now.ms + RECOVERY_MS);
+        for source in self.sources.values_mut() {
+            source.recovering_until = now.ms + RECOVERY_MS;
+        }
     }
 
     /// Creates or replaces an item.

@@ -53,10 +53,9 @@ impl Client {
                 }
             }
         }
-        self.peers
-            .values_mut()
-            .flat_map(|it| it.slots.values_mut())
-            .for_each(|it| it.is_idle = false);
+        for it in self.peers.values_mut().flat_map(|it| it.slots.values_mut()) {
+            it.is_idle = false;
+        }
     }
 
     fn may_take(&self, member: MemberId, entry: Entry, id: CallId, cx: &Cx<'_>) -> bool {

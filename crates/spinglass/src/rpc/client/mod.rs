@@ -202,7 +202,9 @@ impl Client {
         self.directory = directory;
         for peer in self.peers.values_mut() {
             peer.slots.retain(|entry, slot| slot.open > 0 || peer.advert.entries.contains(entry));
-            peer.slots.values_mut().for_each(|slot| slot.absent_until = now);
+            for slot in peer.slots.values_mut() {
+                slot.absent_until = now;
+            }
         }
         let unmatched = self.lanes.iter().filter(|((entry, _), _)| entry.is_err());
         for id in unmatched.flat_map(|(_, lane)| lane.calls.clone()).collect::<Vec<_>>() {
@@ -375,7 +377,9 @@ impl Client {
         (peer.token, peer.last_seen) = (packet.token, now);
         match (packet.kind == Kind::ToClient).then(|| peer.channel.receive(packet, now)) {
             Some(Ok(messages)) => {
-                messages.into_iter().for_each(|it| _ = self.on_message(member, it, now));
+                for it in messages {
+                    self.on_message(member, it, now);
+                }
             }
             _ => self.disconnect(member, now),
         }
@@ -440,7 +444,9 @@ impl Client {
 
     fn disconnect(&mut self, member: MemberId, now: Instant) {
         let attempts = self.peers.get(&member).map(|it| it.attempts.clone()).unwrap_or_default();
-        attempts.values().for_each(|it| self.on_worker_lost(*it, now));
+        for it in attempts.values() {
+            self.on_worker_lost(*it, now);
+        }
         self.peers.remove(&member);
     }
 

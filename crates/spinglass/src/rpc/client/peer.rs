@@ -130,7 +130,9 @@ impl Peer {
     /// Allows the peer's workers to start all of this sender's jobs without asking for permission.
     pub(super) fn detach(&mut self, now: Instant) {
         if std::mem::take(&mut self.uses_permits) {
-            self.attempts.values_mut().for_each(|attempt| attempt.may_run = true);
+            for attempt in self.attempts.values_mut() {
+                attempt.may_run = true;
+            }
             self.channel.send(0, Body::Detach, now);
         }
     }

@@ -72,7 +72,9 @@ impl Client {
     /// sender is shutting down.
     pub(in crate::rpc) fn detach_all(&mut self, now: Instant) {
         self.is_detached = true;
-        self.peers.values_mut().for_each(|peer| peer.detach(now));
+        for peer in self.peers.values_mut() {
+            peer.detach(now);
+        }
     }
 
     /// Whether a responsive worker holds a queue group job for which it has not yet received

@@ -213,7 +213,9 @@ impl Server {
 
     pub(super) fn finish(&mut self, ticket: Ticket, outcome: Outcome, now: Instant) {
         if let Some(worker) = self.workers.get_mut(&ticket.worker) {
-            self.woken.extend((worker.running == worker.terms.capacity).then_some(ticket.worker));
+            if worker.running == worker.terms.capacity {
+                self.woken.insert(ticket.worker);
+            }
             worker.running -= 1;
         }
         match ticket.job {
@@ -271,7 +273,9 @@ impl Server {
                 }
                 Body::Grant => {
                     let found = self.find(|it| (it.connection, it.attempt) == (id, attempt));
-                    found.into_iter().for_each(|(worker, at)| worker.grant(at, cx.now));
+                    if let Some((worker, at)) = found {
+                        worker.grant(at, cx.now);
+                    }
                 }
                 Body::Detach => self.detach(id),
                 Body::Watch(entry) if self.workers.values().any(|it| it.entry == entry) => {
@@ -335,10 +339,14 @@ impl Server {
         let capacity = serving.iter().map(|(_, it)| it.terms.capacity as u64).sum();
         serving.sort_by_key(|(_, it)| (!it.is_idle(), it.load(), it.last_job));
         let Some(free) = serving.iter_mut().position(|(_, it)| it.has_room(sender, now)) else {
-            serving.iter_mut().for_each(|(_, it)| it.refuse(sender, now));
+            for (_, it) in serving.iter_mut() {
+                it.refuse(sender, now);
+            }
             return Body::Ended(if capacity == 0 { Outcome::NotServing } else { Outcome::Busy });
         };
-        serving.iter_mut().for_each(|(_, it)| it.refused.retain(|(it, _)| *it != sender));
+        for (_, it) in serving.iter_mut() {
+            it.refused.retain(|(it, _)| *it != sender);
+        }
         let (&id, worker) = serving.swap_remove(free);
         let timeout = Duration::from_millis(timeout_ms).min(TIMEOUT_MAX);
         let deadline = (timeout_ms > 0).then(|| cx.now + timeout);
@@ -361,7 +369,9 @@ impl Server {
     fn enqueue(&mut self, job: Queued) {
         let id = job.delivery.ticket.worker;
         if let Some(worker) = self.workers.get_mut(&id) {
-            self.woken.extend(job.may_begin().then_some(id));
+            if job.may_begin() {
+                self.woken.insert(id);
+            }
             self.loaded.insert(id);
             worker.push(job);
         }

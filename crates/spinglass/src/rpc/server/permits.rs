@@ -117,9 +117,9 @@ impl Server {
             tickets.push(job.delivery.ticket);
         }
         self.needs_poll = true;
-        tickets
-            .iter()
-            .for_each(|it| self.send(it.connection, it.attempt, Body::Claim(repeats), now));
+        for it in tickets.iter() {
+            self.send(it.connection, it.attempt, Body::Claim(repeats), now);
+        }
     }
 
     /// Makes all jobs from `connection` runnable without their sender's permission, because that
@@ -159,9 +159,13 @@ impl Server {
             let query = Packet { kind: Kind::Query, connection: id.1, ..Packet::default() };
             cx.out.push(((id.0, it.address), query));
             let is_gone = cx.now >= first.since + ADOPT_AFTER && !(cx.is_member)(id.0);
-            gone.extend((is_gone && self.worker_vanished_at < Some(it.last_seen)).then_some(*id));
+            if is_gone && self.worker_vanished_at < Some(it.last_seen) {
+                gone.push(*id);
+            }
         }
-        gone.into_iter().for_each(|id| self.adopt(id));
+        for id in gone {
+            self.adopt(id);
+        }
     }
 
     /// Drops a connection that its sender reports as closed. If the sender has restarted, runs its

@@ -129,7 +129,9 @@ impl Server {
             let Some(worker) = self.workers.get_mut(id) else { return false };
             worker.paused_until.take_if(|until| *until <= now);
             due = due.into_iter().chain(worker.paused_until).min();
-            self.woken.extend(worker.paused_until.is_none().then_some(*id));
+            if worker.paused_until.is_none() {
+                self.woken.insert(*id);
+            }
             worker.paused_until.is_some()
         });
         due

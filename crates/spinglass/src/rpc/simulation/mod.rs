@@ -36,10 +36,14 @@ fn chaos(seed: u64) -> (usize, usize) {
         (world.members[at].side, world.members[at].job_time) = (0, ms(1));
         world.set_serving(at, true);
     }
-    (0..4).for_each(|at| world.learn(at));
+    for at in 0..4 {
+        world.learn(at);
+    }
     world.run(ms(65_000));
     let before = world.check();
-    (0..4).for_each(|at| _ = world.call(at, 10, ONCE));
+    for at in 0..4 {
+        world.call(at, 10, ONCE);
+    }
     world.run(ms(2000));
     assert_eq!(world.check(), before, "the healed fleet does not work");
     before
@@ -69,7 +73,9 @@ fn steady(world: &mut World, count: usize, request: Option<(u64, bool)>) {
 fn a_dead_worker_fails_only_its_accepted_jobs_and_none_if_retry_is_enabled() {
     for (request, failures) in [(RETRY, 0..=0), (ONCE, 1..=3), (None, 1..=3)] {
         let mut world = World::new(1, &[0, 256, 256, 256, 256]);
-        world.members.iter_mut().for_each(|it| it.job_time = ms(12));
+        for it in world.members.iter_mut() {
+            it.job_time = ms(12);
+        }
         steady(&mut world, 500, request);
         world.members[2].side = 1;
         steady(&mut world, 1000, request);
@@ -81,7 +87,9 @@ fn a_dead_worker_fails_only_its_accepted_jobs_and_none_if_retry_is_enabled() {
 #[test]
 fn a_worker_that_leaves_gracefully_causes_no_lost_or_duplicate_jobs() {
     let mut world = World::new(1, &[0, 256, 256]);
-    world.members.iter_mut().for_each(|it| it.job_time = ms(20));
+    for it in world.members.iter_mut() {
+        it.job_time = ms(20);
+    }
     steady(&mut world, 300, None);
     world.set_serving(1, false);
     steady(&mut world, 300, None);
@@ -132,7 +140,9 @@ fn a_full_worker_makes_requests_wait_and_then_fail_as_busy() {
 fn a_busy_sender_does_not_starve_another() {
     let mut world = World::new(1, &[0, 0, 1]);
     world.members[2].job_time = ms(100);
-    (0..200).for_each(|_| _ = world.call(0, 1, Some((60_000, false))));
+    for _ in 0..200 {
+        world.call(0, 1, Some((60_000, false)));
+    }
     for _ in 0..10 {
         world.run(ms(1000));
         world.call(1, 1, Some((500, false)));
@@ -171,7 +181,9 @@ fn packets_replayed_after_a_worker_restart_do_not_run_a_request_again() {
 #[test]
 fn a_request_that_may_have_run_does_not_fail_as_busy() {
     let mut world = World::new(1, &[0, 1, 1]);
-    world.members.iter_mut().for_each(|it| it.job_time = ms(5000));
+    for it in world.members.iter_mut() {
+        it.job_time = ms(5000);
+    }
     let calls = [(); 2].map(|()| world.call(0, 1, RETRY));
     world.run(ms(100));
     world.members[1].side = 1;
@@ -215,7 +227,9 @@ fn a_lost_worker_fails_only_its_running_job_and_none_if_redelivery_is_allowed() 
     for (request, repeats, expected) in [(None, 0, (1, 0)), (None, 1, (0, 1)), (long, 0, (1, 0))] {
         for is_killed in [false, true] {
             let mut world = sequential(1, &[0, 256, 256], 200, repeats);
-            (0..100).for_each(|_| _ = world.call(0, 10, request));
+            for _ in 0..100 {
+                world.call(0, 10, request);
+            }
             world.run(ms(1_100));
             world.members[1].side = 1;
             if is_killed {
@@ -246,11 +260,15 @@ fn an_idle_worker_takes_the_jobs_of_a_stuck_one_also_if_it_joins_later() {
         let mut world = sequential(1, &[0, 0, 256, 256], 10, 0);
         world.members[2].job_time = ms(30_000);
         world.set_serving(3, false);
-        (0..2).for_each(|at| world.learn(at));
+        for at in 0..2 {
+            world.learn(at);
+        }
         // Another sender's job, so that the worker looks idle to the first one.
         world.call(1, 1, request);
         world.run(ms(100));
-        (0..40).for_each(|_| _ = world.call(0, 1, request));
+        for _ in 0..40 {
+            world.call(0, 1, request);
+        }
         world.run(ms(500));
         world.set_serving(3, true);
         world.learn(0);
@@ -271,7 +289,9 @@ fn jobs_move_to_an_idle_remote_worker_from_a_stuck_worker_but_not_from_a_fast_on
             let mut world = sequential(1, &[0, capacity, capacity], 10, 0);
             (world.members[1].job_time, world.members[2].is_near) = (ms(job_ms), false);
             world.learn(0);
-            (0..40).for_each(|_| _ = world.call(0, 1, request));
+            for _ in 0..40 {
+                world.call(0, 1, request);
+            }
             world.run(ms(1_900));
             assert_eq!(world.members[2].jobs, far_jobs, "{capacity} {request:?}");
         }
@@ -282,7 +302,9 @@ fn jobs_move_to_an_idle_remote_worker_from_a_stuck_worker_but_not_from_a_fast_on
 fn a_distant_worker_does_not_wait_a_round_trip_for_each_short_job() {
     let mut world = sequential(1, &[0, 256], 2, 0);
     world.delay = ms(50);
-    (0..2_000).for_each(|_| _ = world.call(0, 10, None));
+    for _ in 0..2_000 {
+        world.call(0, 10, None);
+    }
     world.run(ms(6_000));
     assert_eq!(world.check(), (0, 0));
 }
@@ -291,7 +313,9 @@ fn a_distant_worker_does_not_wait_a_round_trip_for_each_short_job() {
 fn jobs_accepted_from_a_partitioned_sender_presumed_dead_run_exactly_once() {
     let mut world = sequential(1, &[0, 256], 100, 0);
     world.are_others_gone = true;
-    (0..20).for_each(|_| _ = world.call(0, 10, None));
+    for _ in 0..20 {
+        world.call(0, 10, None);
+    }
     world.run(ms(50));
     world.members[0].side = 1;
     world.run(ms(20_000));
@@ -306,7 +330,9 @@ fn with_redelivery_all_100_000_jobs_finish_while_workers_crash_pause_and_join() 
     let mut world = sequential(1, &[0, 256, 256, 256, 256], 1, 10);
     let mut rng = Prng::new(1).fork("workload");
     for _ in 0..200 {
-        (0..500).for_each(|_| _ = world.call(0, 10, None));
+        for _ in 0..500 {
+            world.call(0, 10, None);
+        }
         world.run(ms(50));
         let at = 1 + rng.index(4);
         match rng.below(8) {

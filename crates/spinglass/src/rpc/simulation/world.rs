@@ -105,8 +105,12 @@ impl World {
             repeats: 0,
             are_others_gone: false,
         };
-        (0..capacities.len()).for_each(|at| world.restart(at));
-        (0..capacities.len()).for_each(|at| world.learn(at));
+        for at in 0..capacities.len() {
+            world.restart(at);
+        }
+        for at in 0..capacities.len() {
+            world.learn(at);
+        }
         world
     }
 
@@ -123,7 +127,9 @@ impl World {
     pub(super) fn set_serving(&mut self, at: usize, serves: bool) {
         let Member { endpoint: Endpoint { server, .. }, workers, capacity, due, .. } =
             &mut self.members[at];
-        workers.drain(..).for_each(|id| server.remove(id, self.now));
+        for id in workers.drain(..) {
+            server.remove(id, self.now);
+        }
         if serves && *capacity > 0 {
             let terms =
                 WorkerTerms { capacity: *capacity, repeats: self.repeats, ..Default::default() };

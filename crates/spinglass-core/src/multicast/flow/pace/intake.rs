@@ -86,7 +86,9 @@ impl Intake {
     pub(super) fn on_round(&mut self) {
         let next = |taken: &mut [u64; ROUNDS + 1]| {
             taken.rotate_right(1);
-            taken.first_mut().into_iter().for_each(|now| *now = 0);
+            if let Some(now) = taken.first_mut() {
+                *now = 0;
+            }
         };
         next(&mut self.taken);
         self.rounds += 1;
@@ -106,7 +108,9 @@ impl Intake {
     /// Adds a new packet to the byte and loss counters of the sender `from`.
     pub(super) fn note(&mut self, from: MemberId, bytes: usize, arrival: Arrival, round: u32) {
         let add = |taken: &mut [u64; ROUNDS + 1]| {
-            taken.first_mut().into_iter().for_each(|now| *now += bytes as u64);
+            if let Some(now) = taken.first_mut() {
+                *now += bytes as u64;
+            }
         };
         add(&mut self.taken);
         let inflow = self.inflow(from);
@@ -261,7 +265,9 @@ mod tests {
     fn a_receiver_that_keeps_up_reports_the_mean_rate_of_competing_senders() {
         let mut intake = Intake::new(30);
         let mut ask = |sender, rate, wants_more, packets| {
-            (0..packets).for_each(|_| intake.note(id(sender), 1, CALM, 30));
+            for _ in 0..packets {
+                intake.note(id(sender), 1, CALM, 30);
+            }
             intake.on_ask(id(sender), &PaceAsk { mark: 0, rate, wants_more }, 30);
             intake.reported_rate(id(sender), 0, 30, ROUND)
         };
@@ -277,9 +283,13 @@ mod tests {
         let mut intake = Intake::new(1);
         let hole = Arrival { expected: 2, missed: 1, is_late: false };
         let late = Arrival { expected: 0, missed: 0, is_late: true };
-        (0..20).for_each(|_| intake.note(id(1), 1, hole, 1));
+        for _ in 0..20 {
+            intake.note(id(1), 1, hole, 1);
+        }
         assert_eq!(intake.lost(id(1)), 127);
-        (0..20).for_each(|_| intake.note(id(1), 1, late, 1));
+        for _ in 0..20 {
+            intake.note(id(1), 1, late, 1);
+        }
         assert_eq!(intake.lost(id(1)), 0);
         assert_eq!(intake.lost(id(2)), 0);
     }

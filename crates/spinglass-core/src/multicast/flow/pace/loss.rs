@@ -49,7 +49,9 @@ mod tests {
     fn the_send_rate_is_capped_so_that_lost_packets_fit_the_retransmission_budget() {
         let mut loss = Loss::default();
         assert!(loss.ceiling(2_621_440) > 1 << 30);
-        (0..200).for_each(|_| loss.on_round(51));
+        for _ in 0..200 {
+            loss.on_round(51);
+        }
         assert!((8959..8980).contains(&(loss.ceiling(2_621_440) >> 10)), "at 20 %");
     }
 }

@@ -117,17 +117,23 @@ impl Pace {
 
     /// Records that messages are waiting for congested paths rather than for the rate limit.
     pub(in crate::multicast) fn block(&mut self, now: Instant) {
-        self.finder.iter_mut().for_each(|finder| finder.block(now));
+        for finder in self.finder.iter_mut() {
+            finder.block(now);
+        }
     }
 
     /// Adds `bytes` to the published volume that flow control tracks.
     pub(in crate::multicast) fn published(&mut self, bytes: usize) {
-        self.finder.iter_mut().for_each(|finder| finder.publish(bytes));
+        for finder in self.finder.iter_mut() {
+            finder.publish(bytes);
+        }
     }
 
     /// Records whether messages are waiting for the rate limit at `now`.
     pub(in crate::multicast) fn hold(&mut self, now: Instant, waits: bool) {
-        self.finder.iter_mut().for_each(|finder| finder.hold(now, waits));
+        for finder in self.finder.iter_mut() {
+            finder.hold(now, waits);
+        }
     }
 
     /// Whether messages waited for the rate limit for half of the last round, or recently for
@@ -180,7 +186,9 @@ impl Pace {
         arrival: Arrival,
         round: u32,
     ) {
-        self.intake.iter_mut().for_each(|intake| intake.note(from, bytes, arrival, round));
+        for intake in self.intake.iter_mut() {
+            intake.note(from, bytes, arrival, round);
+        }
     }
 }
 
@@ -390,10 +398,9 @@ impl Multicast {
         }
         if senders > FEW_SENDERS && (is_backed_up || self.pace.is_recovering()) {
             for topic in self.latest_topics.iter().copied().chain(self.queue.topics().next()) {
-                self.senders
-                    .get_mut(&topic)
-                    .into_iter()
-                    .for_each(|it| it.prolong_start(self.round));
+                if let Some(it) = self.senders.get_mut(&topic) {
+                    it.prolong_start(self.round);
+                }
             }
         }
     }

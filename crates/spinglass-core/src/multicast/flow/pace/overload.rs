@@ -111,7 +111,9 @@ mod tests {
     #[test]
     fn a_persistent_receive_backlog_counts_as_overload() {
         let mut overload = Overload::default();
-        (0..500).for_each(|ms| overload.arrived(at(ms), None));
+        for ms in 0..500 {
+            overload.arrived(at(ms), None);
+        }
         assert_eq!(overload.reasons(at(500)), 0, "this host never reports");
         overload.emptied(at(500));
         let reasons = |overload: &mut Overload, ms| {
@@ -141,9 +143,13 @@ mod tests {
     #[test]
     fn a_persistent_send_backlog_counts_as_overload() {
         let mut overload = Overload::default();
-        (0..=200).for_each(|ms| overload.sends(at(ms), ms % 50 != 49));
+        for ms in 0..=200 {
+            overload.sends(at(ms), ms % 50 != 49);
+        }
         assert_eq!(overload.reasons(at(200)), 0, "it comes to rest");
-        (200..=300).for_each(|ms| overload.sends(at(ms), true));
+        for ms in 200..=300 {
+            overload.sends(at(ms), true);
+        }
         assert_eq!(overload.reasons(at(300)), UNSENT);
         overload.sends(at(301), false);
         overload.shortened(at(301));

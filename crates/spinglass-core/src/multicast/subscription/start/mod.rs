@@ -298,7 +298,9 @@ impl Multicast {
                 expired.push(*id);
             }
         }
-        expired.into_iter().for_each(|id| self.resolve_start(id, u64::MAX, cx));
+        for id in expired {
+            self.resolve_start(id, u64::MAX, cx);
+        }
     }
 
     /// Answers a request for an earlier position of this member's stream, or starts delivery at the

@@ -54,7 +54,9 @@ impl SendLog {
         let ratios = spans.map(|(before, last)| age(before) * 1024 / age(last));
         let Some((_, index)) = ratios.zip(1..).min() else { return };
         let removed = self.runs.remove(index);
-        self.runs.get_mut(index).into_iter().for_each(|next| next.first = removed.first);
+        if let Some(next) = self.runs.get_mut(index) {
+            next.first = removed.first;
+        }
     }
 
     /// The first sequence number of the oldest log entry that has a packet at most `age` old.
@@ -71,7 +73,9 @@ mod tests {
     fn looking_up_sent_packets_by_age_omits_none_and_is_exact_for_recent_ones() {
         let at = |second: u64| Instant::default() + Duration::from_secs(second);
         let mut log = SendLog::default();
-        (0..10_000).for_each(|packet| log.record(packet, packet as u32, at(packet)));
+        for packet in 0..10_000 {
+            log.record(packet, packet as u32, at(packet));
+        }
         assert_eq!(log.runs.len(), RUNS_MAX);
         assert_eq!(log.first_within(Duration::ZERO, at(10_000)), None);
         for age in 1..=10_000 {

@@ -161,7 +161,9 @@ fn a_key_evicted_from_retention_is_reported_as_a_gap() {
     let updates = retained(keep, KEPT_PACKETS_MAX + 100);
     model.publish(Some(0), Publication { keys: 1, pause_ms: 5, ..updates });
     model.run(30_000);
-    (0..2).for_each(|agent| model.subscribe(Some(agent), BUFFERED));
+    for agent in 0..2 {
+        model.subscribe(Some(agent), BUFFERED);
+    }
     model.run(SETTLE_MS);
     assert_eq!(model.verify(), Ok(24));
 }

@@ -112,9 +112,13 @@ pub(super) struct Model {
 impl Model {
     pub(super) fn new(seed: u64, agents: usize, loss_ppm: u32) -> Self {
         let mut network = Network::new(seed, loss_ppm);
-        (0..agents).for_each(|_| _ = network.join(1));
+        for _ in 0..agents {
+            network.join(1);
+        }
         network.run(Duration::from_secs(2));
-        TOPICS.into_iter().for_each(|text| _ = network.turn(0, |router| router.driver.topic(text)));
+        for text in TOPICS {
+            network.turn(0, |router| router.driver.topic(text));
+        }
         let (published, readers) = Default::default();
         let history = vec![format!("{agents} agents, loss {loss_ppm} ppm")];
         Self { network, agents, allows_gaps: loss_ppm > 0, published, readers, history }
@@ -136,7 +140,9 @@ impl Model {
 
     pub(super) fn run(&mut self, ms: u64) {
         self.network.run(Duration::from_millis(ms));
-        self.readers.iter_mut().filter(|it| !it.options.is_slow).for_each(Reader::read);
+        for reader in self.readers.iter_mut().filter(|it| !it.options.is_slow) {
+            reader.read();
+        }
     }
 
     fn run_while(&mut self, mut holds: impl FnMut(&Network) -> bool) {
@@ -163,7 +169,9 @@ impl Model {
     /// Restarts a simulated agent that has no subscribers, which discards its retained messages.
     pub(super) fn restart(&mut self, agent: usize) {
         self.log(format!("agent {agent} restarts"));
-        self.published.iter_mut().for_each(|it| it.retained_until_ms = 0);
+        for it in self.published.iter_mut() {
+            it.retained_until_ms = 0;
+        }
         self.network.restart(agent, (agent + 1) % self.agents);
     }
 
@@ -298,7 +306,9 @@ impl Model {
     /// Checks that each subscriber got every required message in order, or a notice of its loss.
     /// Returns the number of required messages.
     pub(super) fn verify(mut self) -> Result<usize, String> {
-        self.readers.iter_mut().for_each(Reader::read);
+        for reader in self.readers.iter_mut() {
+            reader.read();
+        }
         let verify = |(index, reader)| {
             let explain = |fault| format!("reader {index}: {fault}\n  {}", self.history.join("\n"));
             self.verify_reader(reader).map_err(explain)

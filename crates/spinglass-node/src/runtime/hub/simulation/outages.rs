@@ -66,12 +66,16 @@ impl Outage {
         let mut model = Model::new(seed, self.agents, self.loss_ppm);
         let slowly = |count| Publication { pause_ms: 200, ..retained(self.keep, count) };
         if let Some(Prelude { reader, quiet_ms }) = self.prelude {
-            reader.into_iter().for_each(|it| model.subscribe(Some(1), it));
+            if let Some(it) = reader {
+                model.subscribe(Some(1), it);
+            }
             model.publish(Some(0), slowly(10));
             model.unsubscribe(0);
             model.run(quiet_ms);
         }
-        self.readers.iter().for_each(|it| model.subscribe(Some(1), *it));
+        for it in self.readers.iter() {
+            model.subscribe(Some(1), *it);
+        }
         model.run(self.subscribed_ms);
         model.isolate(Some(self.isolated));
         if self.restarts {

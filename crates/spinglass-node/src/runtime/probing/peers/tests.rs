@@ -207,9 +207,9 @@ fn a_path_that_answers_is_kept_when_copies_of_datagrams_arrive_by_another() {
         it.run(1);
         // The copier is faster, and passes challenges on.
         for to in [copier, name] {
-            it.challenges(to)
-                .into_iter()
-                .for_each(|nonce| it.respond(name, nonce, name, Path::At(to)));
+            for nonce in it.challenges(to) {
+                it.respond(name, nonce, name, Path::At(to));
+            }
             assert_eq!(it.hops(name), [name], "at step {step}");
         }
         it.out.clear();

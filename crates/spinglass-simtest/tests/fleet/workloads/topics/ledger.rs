@@ -50,7 +50,9 @@ pub(super) struct Ledger {
 /// its lowest byte.
 fn payload(number: usize, bytes: usize) -> Vec<u8> {
     let mut payload = vec![number as u8; bytes];
-    payload.iter_mut().zip(number.to_le_bytes()).for_each(|(byte, digit)| *byte = digit);
+    for (byte, digit) in payload.iter_mut().zip(number.to_le_bytes()) {
+        *byte = digit;
+    }
     payload
 }
 

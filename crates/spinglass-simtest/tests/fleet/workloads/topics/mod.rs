@@ -339,7 +339,9 @@ impl Workload for Topics {
             subscribe("t/#".into());
         } else if chance(0.7) {
             topics.extend((0..dice::count(1, 6)).map(|_| dice::index(self.load.topics)));
-            topics.iter().for_each(|topic| subscribe(name(*topic)));
+            for topic in topics.iter() {
+                subscribe(name(*topic));
+            }
         }
         self.subscriptions.borrow_mut().insert(member.number, topics);
         if member.is_agent() {
