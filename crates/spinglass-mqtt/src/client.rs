@@ -13,7 +13,7 @@ use crate::host::{File, Host};
 use crate::native::Outgoing;
 use crate::protocol::limits::FAN_OUT_MAX;
 use crate::state::Link;
-use crate::{Delivery, Message, Refusal, Rights, SubscribeOptions};
+use crate::{Message, OutgoingPublish, Refusal, Rights, SubscribeOptions};
 
 /// A publisher with at most this many unsent bytes is exempt from backpressure, unless the outbox
 /// exceeds `SHARED_BYTES_MAX`.
@@ -230,7 +230,7 @@ impl Client {
 
     /// Skips a message that exceeds the client's maximum packet size. It counts as dropped, unless
     /// a shared subscription can redeliver it.
-    pub fn skip(&mut self, delivery: &Delivery) {
+    pub fn skip(&mut self, delivery: &OutgoingPublish) {
         self.host.lock().skip(&self.link, delivery.packet_id);
     }
 
@@ -242,7 +242,7 @@ impl Client {
     pub fn poll_deliveries(
         &mut self,
         cx: &Context<'_>,
-        out: &mut Vec<Delivery>,
+        out: &mut Vec<OutgoingPublish>,
     ) -> Poll<Result<(), Refusal>> {
         self.host.with(|state| state.poll_deliveries(&self.link, cx.waker(), out))
     }

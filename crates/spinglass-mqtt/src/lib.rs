@@ -32,8 +32,8 @@ pub use self::protocol::limits::{Limits, UserLimits};
 pub use self::protocol::rights::Rights;
 pub use self::protocol::topic::{is_topic_filter, is_topic_name};
 pub use self::protocol::types::{
-    BrokerStats, ClientInfo, Connect, Delivery, Message, Properties, Refusal, RetainHandling,
-    SubscribeOptions,
+    BrokerStats, ClientInfo, Connect, Message, OutgoingPublish, Properties, Refusal,
+    RetainHandling, SubscribeOptions,
 };
 
 /// The largest packet that a client may send, unless [`Limits`] say otherwise.

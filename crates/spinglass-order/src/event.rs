@@ -95,7 +95,7 @@ pub enum Input {
     Checkpoint,
     /// Leave the group.
     Leave,
-    /// The application's snapshot that [`Delivery::StateWanted`] requested has been taken, or has
+    /// The application's snapshot that [`LogEvent::StateWanted`] requested has been taken, or has
     /// failed.
     StateMade {
         /// The log index at which the snapshot was taken.
@@ -132,7 +132,7 @@ pub enum Input {
 /// An event delivered to the application in the group's total order. Every member gets the same
 /// sequence.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum Delivery {
+pub enum LogEvent {
     /// Deliver the messages that end in these packets, except those that have a part in skipped
     /// packets.
     Run {

@@ -8,7 +8,7 @@
 //!
 //! ```text
 //!  host ──Input: messages, packets that arrived, verdicts, calls──▶ Member
-//!  host ◀──messages to send, Notice, Delivery, the next deadline─── Member
+//!  host ◀──messages to send, Notice, LogEvent, the next deadline─── Member
 //! ```
 //!
 //! [`Member`] is what a host drives. It is a [`Protocol`], the state machine without time, with its
@@ -63,7 +63,7 @@ mod settings;
 mod streams;
 mod timeouts;
 
-pub use event::{Delivery, Input, Notice, Reject, View};
+pub use event::{Input, LogEvent, Notice, Reject, View};
 pub use ids::{
     Generation, Incarnation, Index, MemberId, MemberIncarnation, MemberIndex, Packets, Reach,
     SIGNATURE_BYTES, Signature, Term,

@@ -4,7 +4,7 @@ use alloc::collections::BTreeMap;
 use core::time::Duration;
 
 use crate::backoff::Backoff;
-use crate::event::{Delivery, Input, Notice, Reject};
+use crate::event::{Input, LogEvent, Notice, Reject};
 use crate::ids::{Index, MemberId, MemberIncarnation, Packets};
 use crate::journal::{Record, Saved};
 use crate::message::{Body, Message, To};
@@ -264,7 +264,7 @@ impl Member {
 
     /// Takes the next event to deliver to the application. This may queue outgoing messages, so
     /// call `poll_message` afterwards.
-    pub fn poll_delivery(&mut self, now: Duration) -> Option<Delivery> {
+    pub fn poll_delivery(&mut self, now: Duration) -> Option<LogEvent> {
         let delivery = self.protocol.poll_delivery(&mut self.out);
         self.set_timers(now);
         delivery

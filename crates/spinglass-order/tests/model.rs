@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use spinglass_order::message::{Join, Message, StateName, To};
 use spinglass_order::{
-    Delivery, Incarnation, Index, Input, MemberId, MemberIncarnation, MemberIndex, Notice, Outbox,
+    Incarnation, Index, Input, LogEvent, MemberId, MemberIncarnation, MemberIndex, Notice, Outbox,
     Packets, Protocol, Set, Settings, Signature, Term, Timer, View,
 };
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, Network, Out, model_timeout};
@@ -51,7 +51,7 @@ struct State {
     protocol: Protocol,
     /// How many more timers may fire at this member. The limit keeps the state space finite.
     timers_left: u8,
-    history: Vec<Delivery>,
+    history: Vec<LogEvent>,
 }
 
 /// A member's initial state in the model checker, with the events that may happen to it and its
@@ -233,7 +233,7 @@ impl Founding {
             });
             let wanted =
                 self.states[place].history.drain(..).filter_map(|delivery| match delivery {
-                    Delivery::StateWanted { at } => Some(at),
+                    LogEvent::StateWanted { at } => Some(at),
                     _ => None,
                 });
             let state = StateName { root: [0; 16], bytes: 0 };
@@ -286,19 +286,19 @@ type Essence = (Option<(MemberIncarnation, Packets)>, u64, Vec<(MemberIndex, boo
 
 /// A delivery's log index and the content on which all members must agree. `None` for a snapshot
 /// request.
-fn essence(delivery: &Delivery) -> Option<(Index, Essence)> {
+fn essence(delivery: &LogEvent) -> Option<(Index, Essence)> {
     match delivery {
-        Delivery::Run { at, sender, packets } => {
+        LogEvent::Run { at, sender, packets } => {
             Some((*at, (Some((*sender, *packets)), 0, vec![])))
         }
-        Delivery::Skip { at, sender, packets } => {
+        LogEvent::Skip { at, sender, packets } => {
             Some((*at, (Some((*sender, *packets)), 1, vec![])))
         }
-        Delivery::View(view) => {
+        LogEvent::View(view) => {
             let members = view.members.iter().map(|member| (member.seat, member.is_keeper));
             Some((view.at, (None, view.number, members.collect())))
         }
-        Delivery::StateWanted { .. } => None,
+        LogEvent::StateWanted { .. } => None,
     }
 }
 
@@ -321,7 +321,7 @@ fn has_one_sequencer(moment: &Moment) -> bool {
 fn keepers_change_slowly(moment: &Moment) -> bool {
     moment.actor_states.iter().all(|state| {
         let views = state.history.iter().filter_map(|delivery| match delivery {
-            Delivery::View(view) => Some(view),
+            LogEvent::View(view) => Some(view),
             _ => None,
         });
         let keepers = |view: &View| -> BTreeSet<MemberIndex> {
@@ -336,7 +336,7 @@ fn keepers_change_slowly(moment: &Moment) -> bool {
 fn has_successor(moment: &Moment) -> bool {
     moment.actor_states.iter().any(|state| {
         let is_later = state.protocol.delivered().opened.0 > Term(1);
-        is_later && matches!(state.history.last(), Some(Delivery::Run { .. }))
+        is_later && matches!(state.history.last(), Some(LogEvent::Run { .. }))
     })
 }
 

@@ -12,14 +12,14 @@ use tokio::time::{sleep, timeout};
 use crate::common::history::{Call, KEYS, check};
 use crate::common::members;
 
-type History = Arc<Mutex<Vec<Call>>>;
+type Calls = Arc<Mutex<Vec<Call>>>;
 
 /// The timeout after which a test client treats a store request as lost, since its agent may be
 /// dead.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Reads and writes store keys, recording each completed request in `history`, until `stop` is set.
-async fn work(store: Store, client: usize, history: History, stop: Arc<AtomicBool>) {
+async fn work(store: Store, client: usize, history: Calls, stop: Arc<AtomicBool>) {
     for number in 0.. {
         if stop.load(Ordering::Relaxed) {
             return;
@@ -53,7 +53,7 @@ async fn the_store_stays_linearizable_while_agents_die_and_packets_are_lost() {
     let lossy = |index: usize, builder: Builder| builder.drop_probability(0.03, index as u64);
     let mut nodes: Vec<Node> = members(5, lossy).await;
     let stores: Vec<Store> = nodes.iter().map(Store::new).collect();
-    let (history, stop) = (History::default(), Arc::new(AtomicBool::new(false)));
+    let (history, stop) = (Calls::default(), Arc::new(AtomicBool::new(false)));
     let clients: Vec<_> = (0..8)
         .map(|client| {
             let store = stores[client % 3].clone();

@@ -30,7 +30,7 @@ const LONG_CUT_MIN: Duration = Duration::from_secs(15);
 const PATIENCE: Duration = Duration::from_secs(8);
 
 /// The completed store reads and writes at each machine, recorded for the linearizability check.
-type History = [Mutex<Vec<Call>>; MACHINES];
+type Calls = [Mutex<Vec<Call>>; MACHINES];
 
 pub(crate) fn number(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
@@ -179,7 +179,7 @@ struct Member {
 
 struct Chaos<'a> {
     fleet: &'a Fleet,
-    history: &'a History,
+    history: &'a Calls,
     dice: Dice,
     /// The fleet's agents, oldest first.
     agents: Vec<Member>,
@@ -338,7 +338,7 @@ impl Chaos<'_> {
 fn the_store_stays_linearizable_under_random_faults() {
     let Some(fleet) = Fleet::new("chaos", MACHINES) else { return };
     let _teardown = Teardown(&fleet, MACHINES);
-    let (history, stop) = (History::default(), AtomicBool::new(false));
+    let (history, stop) = (Calls::default(), AtomicBool::new(false));
     let dice = Dice(spinglass_testbed::seeds(1..2).start);
     let mut chaos =
         Chaos { fleet: &fleet, history: &history, dice, agents: Vec::new(), next_serial: 1 };

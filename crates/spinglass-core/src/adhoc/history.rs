@@ -115,12 +115,12 @@ impl Stream {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct History {
+pub(super) struct PacketLog {
     pub(super) streams: BTreeMap<StreamTag, Stream>,
     pub(super) bytes: usize,
 }
 
-impl History {
+impl PacketLog {
     /// Registers the stream that `record` describes, and returns its tag. At `STREAMS_MAX`, evicts
     /// another node's stream that has no packets, or else returns `None`.
     pub(super) fn open(

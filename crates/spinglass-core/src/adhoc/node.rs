@@ -9,7 +9,7 @@ use super::frame::{
     FIRST, Frame, LAST, PARTS_MAX, Packet, Record, StreamTag, TOPIC_BYTES_MAX, Tag,
 };
 use super::gossip::Gossip;
-use super::history::{History, STREAMS_MAX, tenths};
+use super::history::{PacketLog, STREAMS_MAX, tenths};
 use super::jitter;
 use super::neighbours::Neighbours;
 use super::seal::{Boot, Seal};
@@ -86,7 +86,7 @@ pub struct Node {
     pub(super) rng: Prng,
     pub(super) seal: Seal,
     pub(super) neighbours: Neighbours,
-    pub(super) history: History,
+    pub(super) history: PacketLog,
     pub(super) repeats: Vec<Repeat>,
     pub(super) tree: Tree,
     pub(super) gossip: Gossip,
@@ -129,7 +129,7 @@ impl Node {
         Ok(Self {
             seal: seal.ok_or(BadConfig("the group has no key for this epoch"))?,
             neighbours: Neighbours::new(boot.tag(), &config),
-            history: History::default(),
+            history: PacketLog::default(),
             repeats: Vec::new(),
             tree: Tree::new(boot.tag(), config.tick(), rng.fork("tree")),
             gossip: Gossip::default(),

@@ -57,8 +57,8 @@ pub use crate::wire::multicast::packet::{LEAF_HEADER_BYTES, NO_FIRST, PacketHead
 use self::flow::backpressure::{QUEUED_ROUNDS_MAX, RequestLimit};
 use self::flow::pace::Pace;
 pub(crate) use self::format::fragment::Fragments;
-use self::history::{History, ago};
-use self::receiving::delivery::{Deliveries, Layer};
+use self::history::{Notices, ago};
+use self::receiving::delivery::{Deliveries, InternalConsumer};
 pub(crate) use self::receiving::reassembly::Reassembled;
 use self::receiving::reassembly::Reassembly;
 pub(crate) use self::receiving::receive::{Candidate, Hop, Via};
@@ -177,7 +177,7 @@ pub(crate) struct Multicast {
     /// The resume positions of freed idle streams. Boxed, since many members have none.
     idle: Option<Box<Idle>>,
     /// The notices about histories. `None` in the paper's protocol.
-    history: Option<Box<History>>,
+    history: Option<Box<Notices>>,
     /// The sending state of each topic on which this member has a stream or queued messages.
     senders: BTreeMap<TopicId, Box<Sender>>,
     /// The settings of topics that differ from the defaults.
@@ -187,7 +187,7 @@ pub(crate) struct Multicast {
     queue: SendQueue,
     subscriptions: BTreeMap<TopicId, Start>,
     /// Topics whose events go to an internal component of the node instead of the application.
-    layers: BTreeMap<TopicId, Layer>,
+    layers: BTreeMap<TopicId, InternalConsumer>,
     cap: Cap,
     /// The sampling fraction of each topic that this member does not receive in full.
     fractions: BTreeMap<TopicId, Rating>,

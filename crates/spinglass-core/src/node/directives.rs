@@ -16,7 +16,7 @@ use crate::event::{Event, Reject};
 use crate::id::{MemberId, TopicId};
 use crate::members::Members;
 use crate::multicast::Multicast;
-use crate::multicast::receiving::delivery::Layer;
+use crate::multicast::receiving::delivery::InternalConsumer;
 use crate::security::crypto::{Crypto, Domain, Epoch, Hash};
 use crate::security::directives::{
     self, BODY_BYTES_MAX, Body, Directive, DirectiveError, NewDirective,
@@ -77,7 +77,7 @@ impl Directives {
         crypto: &mut dyn Crypto,
     ) -> Self {
         let topic = TopicId::of_text(DIRECTIVES_TOPIC, crypto);
-        multicast.expect(topic, Layer::Directives);
+        multicast.expect(topic, InternalConsumer::Directives);
         members.name_text(topic, DIRECTIVES_TOPIC);
         Self {
             epochs: Epochs::new(own, epoch),

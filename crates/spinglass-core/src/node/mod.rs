@@ -25,7 +25,7 @@ use crate::members::discovery::Discovery;
 use crate::members::path::Paths;
 use crate::members::{MemberRecord, Members};
 use crate::multicast::format::draft::Draft;
-use crate::multicast::receiving::delivery::{Deliveries, Layer};
+use crate::multicast::receiving::delivery::{Deliveries, InternalConsumer};
 use crate::multicast::{Candidate, Cx, Digest, MessageBatch, Multicast};
 use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
@@ -483,8 +483,8 @@ impl Node {
     fn hand_over(&mut self, now: Now) {
         while let Some((layer, event)) = self.deliveries.poll_inner() {
             match layer {
-                Layer::Directives => self.on_directive_event(&event, now),
-                Layer::History => self.on_history_event(&event, now.monotonic),
+                InternalConsumer::Directives => self.on_directive_event(&event, now),
+                InternalConsumer::History => self.on_history_event(&event, now.monotonic),
             }
         }
     }

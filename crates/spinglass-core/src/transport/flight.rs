@@ -60,7 +60,7 @@ pub(super) struct Sample {
 /// The total bytes delivered when an acknowledgment arrived, as a starting point for measuring the
 /// delivery rate.
 #[derive(Debug, Clone, Copy)]
-struct Delivery {
+struct RateAnchor {
     bytes: u64,
     at: Instant,
     /// When the acknowledged request was sent.
@@ -71,7 +71,7 @@ struct Delivery {
 /// period.
 #[derive(Debug, Clone, Copy)]
 enum Base {
-    Delivery(Delivery),
+    RateAnchor(RateAnchor),
     /// The delivery rate is measured from the end of an idle period. Holds that time and the total
     /// bytes sent before it.
     Pause(Instant, u64),
@@ -104,7 +104,7 @@ pub(super) struct Flight {
     base: Base,
     /// A newer acknowledgment that becomes the starting point of delivery rate samples once it is
     /// `SAMPLE_TIME` old.
-    next_base: Option<Delivery>,
+    next_base: Option<RateAnchor>,
     requests: VecDeque<Request>,
     last_sent: Instant,
     last_request: Instant,
@@ -215,7 +215,7 @@ impl Flight {
             self.requests.remove(1);
         }
         let Self { sent, base, .. } = *self;
-        let is_path_limited = matches!(base, Base::Delivery(it) if self.app_limited < it.sent_at);
+        let is_path_limited = matches!(base, Base::RateAnchor(it) if self.app_limited < it.sent_at);
         self.requests.push_back(Request { number, stream, at: now, sent, base, is_path_limited });
         (self.requested, self.last_request) = (sent, now);
     }
@@ -244,7 +244,7 @@ impl Flight {
         let lost = missing.min(sent.saturating_sub(self.delivered)).saturating_sub(self.lost);
         self.lost += lost;
         let rate = match base {
-            Base::Delivery(base) => {
+            Base::RateAnchor(base) => {
                 let time = now.since(base.at).max(at.since(base.sent_at));
                 rate_of(self.delivered - base.bytes, time.max(SAMPLE_TIME))
             }
@@ -255,7 +255,7 @@ impl Flight {
             }
         };
         if !matches!(self.base, Base::Pause(end, _) if end > at) {
-            let latest = Delivery { bytes: self.delivered, at: now, sent_at: at };
+            let latest = RateAnchor { bytes: self.delivered, at: now, sent_at: at };
             self.advance_base(latest);
         }
         Some(Sample {
@@ -277,12 +277,12 @@ impl Flight {
 
     /// Moves the starting point of delivery rate samples forward. With short round trips it lags,
     /// so that each sample spans [`SAMPLE_TIME`].
-    fn advance_base(&mut self, latest: Delivery) {
+    fn advance_base(&mut self, latest: RateAnchor) {
         let is_long = latest.at.since(latest.sent_at) >= SAMPLE_TIME;
         match self.next_base {
-            _ if is_long => (self.base, self.next_base) = (Base::Delivery(latest), None),
+            _ if is_long => (self.base, self.next_base) = (Base::RateAnchor(latest), None),
             Some(next) if latest.at.since(next.at) < SAMPLE_TIME => (),
-            Some(next) => (self.base, self.next_base) = (Base::Delivery(next), Some(latest)),
+            Some(next) => (self.base, self.next_base) = (Base::RateAnchor(next), Some(latest)),
             None => self.next_base = Some(latest),
         }
     }

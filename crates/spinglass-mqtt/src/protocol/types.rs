@@ -112,7 +112,7 @@ pub struct SubscribeOptions {
 /// shared message.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-pub struct Delivery {
+pub struct OutgoingPublish {
     /// The topic, payload and properties.
     pub message: Arc<Message>,
     /// The packet id, if the client has to acknowledge the message.

@@ -13,7 +13,7 @@ use super::{Rules, State};
 use crate::protocol::replica::Filters;
 use crate::protocol::topic::{self, NAME_BYTES_MAX};
 use crate::protocol::wire::ClientKey;
-use crate::{Delivery, Refusal, RetainHandling, Rights, SubscribeOptions};
+use crate::{OutgoingPublish, Refusal, RetainHandling, Rights, SubscribeOptions};
 
 /// The memory limit for the subscription index. Beyond it, each session may still have
 /// `SUBSCRIPTIONS_MIN` subscriptions.
@@ -278,7 +278,7 @@ impl State {
         &mut self,
         link: &Link,
         waker: &Waker,
-        out: &mut Vec<Delivery>,
+        out: &mut Vec<OutgoingPublish>,
     ) -> Poll<Result<(), Refusal>> {
         if self.order.unchecked.contains_key(&link.client) {
             self.register(link, waker)?;

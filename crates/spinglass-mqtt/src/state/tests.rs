@@ -10,7 +10,9 @@ use super::index::Index;
 use super::{Link, State, cover};
 use crate::fuzz::AllowAll;
 use crate::protocol::topic;
-use crate::{Connect, Delivery, Limits, Message, Refusal, Rights, SubscribeOptions, UserLimits};
+use crate::{
+    Connect, Limits, Message, OutgoingPublish, Refusal, Rights, SubscribeOptions, UserLimits,
+};
 
 pub(super) const EPOCH_MS: u64 = 1_800_000_000_000;
 
@@ -41,7 +43,7 @@ pub(super) fn subscriber(state: &mut State, id: &str, filter: &str) -> Arc<Link>
     link
 }
 
-pub(super) fn poll(state: &mut State, link: &Link) -> Vec<Delivery> {
+pub(super) fn poll(state: &mut State, link: &Link) -> Vec<OutgoingPublish> {
     let mut out = Vec::new();
     let _ = state.poll_deliveries(link, Waker::noop(), &mut out);
     out
@@ -51,7 +53,7 @@ pub(super) fn poll(state: &mut State, link: &Link) -> Vec<Delivery> {
 pub(super) fn drain(state: &mut State, link: &Link) -> Vec<(String, String)> {
     let mut all = Vec::new();
     while let deliveries @ [_, ..] = &*poll(state, link) {
-        for Delivery { message, packet_id, .. } in deliveries {
+        for OutgoingPublish { message, packet_id, .. } in deliveries {
             packet_id.inspect(|id| state.acknowledge(link, *id));
             all.push((
                 message.topic.to_string(),

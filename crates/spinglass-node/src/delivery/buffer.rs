@@ -6,7 +6,7 @@ use bytes::Bytes;
 use spinglass_core::{Gap, MemberId, StreamId};
 
 use crate::delivery::event::{Event, Lagged};
-use crate::delivery::item::{Delivery, Named};
+use crate::delivery::item::{Named, QueueEntry};
 use crate::delivery::names::Name;
 use crate::delivery::options::Wanted;
 use crate::delivery::subscription::Limits;
@@ -45,7 +45,7 @@ impl Buffer {
     /// Without `limits`, the caller has made sure that there is room, and a batch counts as one
     /// event. Its bytes bound its memory.
     pub(super) fn extend(&mut self, item: Named, limits: Option<Limits>, wanted: &Wanted) -> u64 {
-        if let Delivery::Batch(batch) = &item.delivery
+        if let QueueEntry::Batch(batch) = &item.delivery
             && !wanted.is_selective()
             && self.lagged.is_empty()
             && limits.is_none_or(|limits| {
@@ -177,7 +177,7 @@ impl Buffer {
     /// Adds a gap from a history to the last event, if that is the gap just before it.
     fn join_gap(&mut self, gap: &Gap) -> bool {
         let last = self.events.back_mut().map(|entry| &mut entry.item.delivery);
-        let Some(Delivery::One(Event::Gap(last))) = last else { return false };
+        let Some(QueueEntry::One(Event::Gap(last))) = last else { return false };
         let follows = gap.is_recoverable
             && last.stream == gap.stream
             && last.from.0.checked_add(last.packets) == Some(gap.from.0);
@@ -195,7 +195,7 @@ impl Buffer {
         let is_alone = self.events.len() - self.superseded.len() == 1;
         let Some(slot) = self.latest.get(key).copied() else { return false };
         let old = self.events.get_mut(slot).map(|entry| &mut entry.item.delivery);
-        let Some(Delivery::One(Event::Message(old))) = old else { return false };
+        let Some(QueueEntry::One(Event::Message(old))) = old else { return false };
         let others = self.bytes - old.payload.len();
         if others + bytes > limits.bytes.max(self.bytes) && !is_alone {
             return false;

@@ -12,7 +12,7 @@ use crate::delivery::subscription::Limits;
 /// An entry in a subscriber's queue: one event, or a batch of messages that is split into events
 /// only when read.
 #[derive(Debug, Clone)]
-pub(crate) enum Delivery {
+pub(crate) enum QueueEntry {
     One(Event),
     Batch(MessageBatch),
 }
@@ -20,7 +20,7 @@ pub(crate) enum Delivery {
 /// A delivery that is held back, with its topic's name if a pattern has matched that.
 #[derive(Debug)]
 pub(crate) struct Named {
-    pub(crate) delivery: Delivery,
+    pub(crate) delivery: QueueEntry,
     pub(crate) name: Option<Name>,
 }
 
@@ -35,12 +35,12 @@ pub(crate) struct Usage {
 }
 
 impl Usage {
-    pub(crate) fn add(&mut self, delivery: &Delivery) {
+    pub(crate) fn add(&mut self, delivery: &QueueEntry) {
         self.events += 1;
         self.bytes += delivery.bytes();
     }
 
-    pub(crate) fn remove(&mut self, delivery: &Delivery) {
+    pub(crate) fn remove(&mut self, delivery: &QueueEntry) {
         self.events -= 1;
         self.bytes -= delivery.bytes();
     }
@@ -54,7 +54,7 @@ impl Usage {
     }
 }
 
-impl Delivery {
+impl QueueEntry {
     /// The stream of messages or of a gap.
     pub(crate) const fn stream(&self) -> Option<StreamId> {
         match self {
@@ -137,7 +137,7 @@ impl Delivery {
     }
 }
 
-impl From<Event> for Delivery {
+impl From<Event> for QueueEntry {
     fn from(event: Event) -> Self {
         Self::One(event)
     }

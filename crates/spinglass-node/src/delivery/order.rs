@@ -19,7 +19,7 @@ use spinglass_core::{
 
 use crate::delivery::counter_header::{take_count, with_count};
 use crate::delivery::event::Event;
-use crate::delivery::item::{Delivery, Named, Usage};
+use crate::delivery::item::{Named, QueueEntry, Usage};
 use crate::delivery::subscription::Limits;
 use crate::env::Instant;
 
@@ -41,8 +41,8 @@ fn level_of(text: &str) -> u64 {
 }
 
 /// Removes a message's number from its headers, and returns it.
-pub(crate) fn take_number(delivery: &mut Delivery) -> Option<u64> {
-    let Delivery::One(Event::Message(message)) = delivery else { return None };
+pub(crate) fn take_number(delivery: &mut QueueEntry) -> Option<u64> {
+    let QueueEntry::One(Event::Message(message)) = delivery else { return None };
     take_count(message, HEADER)
 }
 
@@ -292,7 +292,7 @@ mod tests {
 
     fn record(indices: &mut Vec<u64>) -> impl FnMut(Named) {
         |item| match item.delivery {
-            Delivery::One(Event::Message(message)) => indices.push(message.first.0),
+            QueueEntry::One(Event::Message(message)) => indices.push(message.first.0),
             other => panic!("{other:?}"),
         }
     }
@@ -341,7 +341,7 @@ mod tests {
         let (mut sequencer, mut got) = (Sequencer::new(), Vec::new());
         let mut messages = published(&[0, 1, 0, 1, 0]);
         let (mut last, _) = messages.pop().unwrap();
-        if let Delivery::One(Event::Message(message)) = &mut last.delivery {
+        if let QueueEntry::One(Event::Message(message)) = &mut last.delivery {
             message.stream.incarnation = Incarnation(7);
         }
         for message in messages.into_iter().skip(1).chain([(last, None)]) {

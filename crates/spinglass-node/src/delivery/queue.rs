@@ -19,7 +19,7 @@ use crate::delivery::counter_header::{
     self, AFTER_DIRECT_HEADER, JOB_HEADER, JOURNAL_HEADER, PRESUMED_HEADER,
 };
 use crate::delivery::event::Event;
-use crate::delivery::item::{Delivery, EVENT_BYTES, Named};
+use crate::delivery::item::{EVENT_BYTES, Named, QueueEntry};
 use crate::delivery::living::LivingGateways;
 use crate::delivery::names::Name;
 use crate::delivery::options::{Recovery, Wanted};
@@ -286,7 +286,7 @@ impl Queue {
     /// read.
     pub(crate) fn extend_named(
         &self,
-        events: impl Iterator<Item = impl Into<Delivery>>,
+        events: impl Iterator<Item = impl Into<QueueEntry>>,
         name: Option<&Name>,
     ) -> Option<u64> {
         self.extend_delayed(events, name, Duration::ZERO)
@@ -295,7 +295,7 @@ impl Queue {
     /// Queues events like `extend_named`, whose messages were published at least `age` ago.
     pub(crate) fn extend_delayed(
         &self,
-        events: impl Iterator<Item = impl Into<Delivery>>,
+        events: impl Iterator<Item = impl Into<QueueEntry>>,
         name: Option<&Name>,
         age: Duration,
     ) -> Option<u64> {
@@ -513,7 +513,7 @@ impl Stages<'_> {
             self.dropped += self.buffer.skip(item, &self.queue.wanted);
             return;
         }
-        if let Delivery::One(Event::Message(message)) = &mut item.delivery {
+        if let QueueEntry::One(Event::Message(message)) = &mut item.delivery {
             counter_header::take(&mut message.headers, JOB_HEADER);
             counter_header::take(&mut message.headers, AFTER_DIRECT_HEADER);
             if !self.queue.wanted.keeps_journal_header {
@@ -536,14 +536,14 @@ impl Stages<'_> {
         if !self.repeats.admit(&mut item.delivery, wanted) {
             return;
         }
-        if let Delivery::One(Event::Message(message)) = &mut item.delivery
+        if let QueueEntry::One(Event::Message(message)) = &mut item.delivery
             && let Some(token) = counter_header::take_count(message, PRESUMED_HEADER)
             && link.get().is_some_and(|(link, _)| link.living.contains(token))
         {
             return;
         }
         let mut is_bounded = self.is_lossless && item.delivery.is_recorded();
-        if let Delivery::One(event @ Event::Gap(gap)) = &item.delivery
+        if let QueueEntry::One(event @ Event::Gap(gap)) = &item.delivery
             && gap.is_recoverable
         {
             is_bounded = self.is_lossless;

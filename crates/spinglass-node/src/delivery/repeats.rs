@@ -12,7 +12,7 @@ use spinglass_core::{Draft, Incarnation, MemberId, Start, TopicId};
 
 use crate::delivery::counter_header::{take_count, with_count};
 use crate::delivery::event::Event;
-use crate::delivery::item::Delivery;
+use crate::delivery::item::QueueEntry;
 use crate::delivery::options::Wanted;
 use crate::history_log::is_direct;
 
@@ -46,7 +46,7 @@ struct Seen {
 
 impl Repeats {
     /// Returns whether the subscription gets a delivery. A repeat then looks like its original.
-    pub(crate) fn admit(&mut self, delivery: &mut Delivery, wanted: &Wanted) -> bool {
+    pub(crate) fn admit(&mut self, delivery: &mut QueueEntry, wanted: &Wanted) -> bool {
         let is_repeat = unmark(delivery);
         // A client that resumes has had the retained messages.
         if wanted.start != Start::Buffered || !wanted.positions.as_ref().is_none_or(Vec::is_empty) {
@@ -72,8 +72,8 @@ impl Repeats {
 }
 
 /// Removes the mark of a repeat, and gives it its original's time. Returns whether it was one.
-fn unmark(delivery: &mut Delivery) -> bool {
-    let Delivery::One(Event::Message(message)) = delivery else { return false };
+fn unmark(delivery: &mut QueueEntry) -> bool {
+    let QueueEntry::One(Event::Message(message)) = delivery else { return false };
     let Some(unix_ms) = take_count(message, HEADER) else { return false };
     message.stamp = message.stamp.map(|it| Stamp::new(unix_ms, it.number(), it.history()));
     true

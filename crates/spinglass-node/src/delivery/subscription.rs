@@ -10,7 +10,7 @@ use spinglass_core::Message;
 
 use crate::budget::Budget;
 use crate::delivery::event::Event;
-use crate::delivery::item::{Delivery, Named};
+use crate::delivery::item::{Named, QueueEntry};
 use crate::delivery::names::Name;
 pub use crate::delivery::queue::{Limits, Queue, SharedQueue};
 
@@ -122,7 +122,7 @@ impl Subscription {
     fn pop(&mut self) -> Option<Event> {
         let first = self.taken.front_mut()?;
         self.queue.note_progress();
-        if let Delivery::Batch(batch) = &mut first.delivery
+        if let QueueEntry::Batch(batch) = &mut first.delivery
             && batch.len() > 1
         {
             return batch.next().map(Event::Message);

@@ -14,7 +14,7 @@ use spinglass_core::wire::{Malformed, Put as _, Reader};
 use spinglass_core::{Incarnation, MemberId, Message, StreamId, TopicId};
 
 use crate::delivery::event::Event;
-use crate::delivery::item::Delivery;
+use crate::delivery::item::QueueEntry;
 use crate::delivery::names::Names;
 use crate::delivery::past::StreamPosition;
 use crate::env::fs;
@@ -69,7 +69,7 @@ impl TemporaryStreams {
     }
 
     /// Notes messages on their way into the queues.
-    pub(crate) fn note(&mut self, delivery: &Delivery, names: &Names) {
+    pub(crate) fn note(&mut self, delivery: &QueueEntry, names: &Names) {
         let is_temporary = |history| history == HistoryKind::Temporary;
         let Some(stamp) = delivery.stamp().filter(|stamp| is_temporary(stamp.history())) else {
             return;

@@ -10,7 +10,7 @@ use spinglass_core::multicast::{Assembled, Assembler, Run};
 use spinglass_core::{Message, StreamId};
 
 use crate::delivery::event::Event;
-use crate::delivery::item::Delivery;
+use crate::delivery::item::QueueEntry;
 use crate::delivery::order::take_number;
 use crate::env;
 use crate::history_log::Wants;
@@ -128,7 +128,7 @@ impl<'a> Reader<'a> {
         let pushed = assembler.push_recorded(stream, run, |assembled| {
             let mut delivery = match assembled {
                 Assembled::One(whole) => Event::Message(whole.of(stream)).into(),
-                Assembled::Batch(batch) => Delivery::Batch(batch),
+                Assembled::Batch(batch) => QueueEntry::Batch(batch),
             };
             take_number(&mut delivery);
             for event in delivery.into_events() {

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use super::{Outbox, Protocol};
 use crate::entry::{Entry, Kind};
-use crate::event::{Delivery, View};
+use crate::event::{LogEvent, View};
 use crate::ids::MemberIncarnation;
 
 impl Protocol {
@@ -13,7 +13,7 @@ impl Protocol {
     ///
     /// A host whose application is slow may wait before it asks for more. If the log overruns it,
     /// the application gets a state instead.
-    pub fn poll_delivery(&mut self, out: &mut Outbox) -> Option<Delivery> {
+    pub fn poll_delivery(&mut self, out: &mut Outbox) -> Option<LogEvent> {
         self.use_state(out);
         loop {
             if self.is_witness() {
@@ -43,9 +43,9 @@ impl Protocol {
             self.streams.release(sender, packets.until);
             let is_run = matches!(entry.kind, Kind::Run { .. });
             self.due.push_back(if is_run {
-                Delivery::Run { at, sender, packets }
+                LogEvent::Run { at, sender, packets }
             } else {
-                Delivery::Skip { at, sender, packets }
+                LogEvent::Skip { at, sender, packets }
             });
         }
         match &entry.kind {
@@ -74,7 +74,7 @@ impl Protocol {
         let roster = &self.delivered;
         if roster.view > self.delivered_view {
             self.delivered_view = roster.view;
-            self.due.push_back(Delivery::View(View::of(roster)));
+            self.due.push_back(LogEvent::View(View::of(roster)));
         }
     }
 

@@ -20,7 +20,7 @@ use core::time::Duration;
 
 use super::replication::Rotation;
 use super::{Outbox, Protocol};
-use crate::event::{Delivery, Reject};
+use crate::event::{LogEvent, Reject};
 use crate::ids::{Index, MemberIncarnation};
 use crate::message::{Body, Join, StateName};
 use crate::outbox::Timer;
@@ -156,7 +156,7 @@ impl Protocol {
         };
         let at = self.delivered.at.index;
         if self.learner_snapshot.is_none() && at >= least {
-            self.due.push_back(Delivery::StateWanted { at });
+            self.due.push_back(LogEvent::StateWanted { at });
             let roster = self.delivered.clone();
             self.learner_snapshot =
                 Some(Box::new(LearnerSnapshot { roster, state: None, waiting: Vec::new() }));

@@ -43,7 +43,7 @@ use self::learner::{Learner, LearnerSnapshot};
 pub use self::read_index::{ReadRound, ReadStatus};
 use self::replication::{Following, Rotation};
 use self::transfer::Loading;
-use crate::event::{Delivery, Input, Notice, Reject};
+use crate::event::{Input, LogEvent, Notice, Reject};
 use crate::ids::{
     Generation, Incarnation, Index, MemberId, MemberIncarnation, Packets, Signature, Term,
 };
@@ -124,7 +124,7 @@ pub struct Protocol {
     /// The snapshot shared among learners, cached until this member's next heartbeat.
     learner_snapshot: Option<Box<LearnerSnapshot>>,
     /// Deliveries that are queued for `poll_delivery`, since one log entry can produce several.
-    due: VecDeque<Delivery>,
+    due: VecDeque<LogEvent>,
     /// The number of the last view that the application got.
     delivered_view: u64,
     /// The sender and range of the missing packets that the protocol last asked its caller to

@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 
 use super::election::Role;
 use super::{Outbox, Protocol};
-use crate::event::{Delivery, Notice, Reject};
+use crate::event::{LogEvent, Notice, Reject};
 use crate::ids::{Generation, Index, MemberIncarnation};
 use crate::message::{Body, StateName};
 use crate::outbox::Timer;
@@ -74,7 +74,7 @@ impl Protocol {
             return;
         }
         if made.as_ref() != Some(&roster) {
-            self.due.push_back(Delivery::StateWanted { at: roster.at.index });
+            self.due.push_back(LogEvent::StateWanted { at: roster.at.index });
         }
         self.making = Some(roster);
     }

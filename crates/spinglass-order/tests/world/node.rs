@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use spinglass_order::message::{Join, Message, StateName, To};
 use spinglass_order::{
-    Delivery, Index, Input, Keep, Member, MemberIncarnation, Notice, Packets, Record, Settings,
+    Index, Input, Keep, LogEvent, Member, MemberIncarnation, Notice, Packets, Record, Settings,
     Signature, codec, read,
 };
 
@@ -299,7 +299,7 @@ impl World {
         }
     }
 
-    fn deliver(&mut self, node: usize, delivery: Delivery) {
+    fn deliver(&mut self, node: usize, delivery: LogEvent) {
         if self.is_traced {
             eprintln!("{:?} {:?} delivers {delivery:?}", self.now, self.nodes[node].id);
         }
@@ -308,7 +308,7 @@ impl World {
         }
         let it = &mut self.nodes[node];
         match delivery {
-            Delivery::Run { at, sender, packets } => {
+            LogEvent::Run { at, sender, packets } => {
                 let has =
                     |packet| it.packets.get(&sender).is_some_and(|s| s.have.contains(&packet));
                 self.checks.run(&it.app, at, sender, packets);
@@ -316,11 +316,11 @@ impl World {
                 it.app.take(at, sender, packets, true);
                 self.checks.agree(it.id, &it.app);
             }
-            Delivery::Skip { at, sender, packets } => {
+            LogEvent::Skip { at, sender, packets } => {
                 it.app.take(at, sender, packets, false);
                 self.checks.agree(it.id, &it.app);
             }
-            Delivery::View(view) => {
+            LogEvent::View(view) => {
                 let is_loaded = view.number == it.app.view;
                 self.checks.view(it.id, &it.app, &view);
                 if !is_loaded {
@@ -328,7 +328,7 @@ impl World {
                     self.checks.agree(it.id, &it.app);
                 }
             }
-            Delivery::StateWanted { at } => {
+            LogEvent::StateWanted { at } => {
                 assert!(at >= it.app.at, "a state from the past");
                 let mut root = [0; 16];
                 root[..8].copy_from_slice(&at.0.to_le_bytes());

@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 use spinglass_core::MemberId;
 
 use super::command::{Change, KeyChange};
-use super::history::{History, KeyEvents};
+use super::history::{ChangeLog, KeyEvents};
 use super::identity::Identity;
 use super::locks::{Holder, Lock};
 use super::state::{Entry, State};
@@ -217,7 +217,7 @@ pub(super) fn read_state(mut bytes: &[u8]) -> Option<State> {
         let Header { identity, extensions } = serde_json::from_slice(&take(from)?).ok()?;
         (state.identity, state.extensions) = (Some(identity), extensions.into_iter().collect());
         (state.applied, state.timers) = (position(from)?, timers(from)?);
-        state.history = History::starting(position(from)?);
+        state.history = ChangeLog::starting(position(from)?);
         for _ in 0..from.try_get_u32_le().ok()? {
             let (revision, events) = events(from)?;
             state.history.push(revision, events);

@@ -23,14 +23,14 @@ pub(super) struct Batch {
 }
 
 #[derive(Debug, Clone, Default)]
-pub(super) struct History {
+pub(super) struct ChangeLog {
     /// The compaction point: the history holds every change after this revision.
     pub(super) floor: Position,
     pub(super) revisions: VecDeque<(Position, Arc<KeyEvents>)>,
     bytes: usize,
 }
 
-impl History {
+impl ChangeLog {
     pub(super) fn starting(floor: Position) -> Self {
         Self { floor, ..Self::default() }
     }
@@ -87,7 +87,7 @@ mod tests {
 
     #[test]
     fn the_watch_history_is_bounded_and_rejects_compacted_revisions() {
-        let mut history = History::default();
+        let mut history = ChangeLog::default();
         let count = REVISIONS_KEPT as u64 + 5;
         for at in 1..=count {
             history.push(Position(at), vec![(format!("k{at}"), None)]);

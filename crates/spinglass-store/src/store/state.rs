@@ -14,7 +14,7 @@ use spinglass_core::MemberId;
 
 use super::codec;
 use super::command::{Change, Changed, Extended, KeyChange};
-use super::history::{History, KeyEvents};
+use super::history::{ChangeLog, KeyEvents};
 use super::identity::{Absorbed, Identity, StoreId};
 use super::lease_length::{Lease, Renewal};
 use super::locks::{Holder, Locks};
@@ -70,7 +70,7 @@ pub(super) struct State {
     /// For each lock session, the lease time that remains beyond its current expiry timer. It must
     /// never affect a command's result, since snapshots do not hold it.
     pub(super) extensions: BTreeMap<u64, Duration>,
-    pub(super) history: History,
+    pub(super) history: ChangeLog,
     /// The store revision of the last applied command.
     pub(super) applied: Position,
     /// The keys with a TTL, in a legacy store.
@@ -113,7 +113,7 @@ impl State {
             identity.base = Position::after_recoveries(revision.recoveries() + 1).0;
             identity.is_open = true;
             state.applied = Position(identity.base);
-            state.history = History::starting(state.applied);
+            state.history = ChangeLog::starting(state.applied);
         }
         state.upgrade(identity);
         state
@@ -130,7 +130,7 @@ impl State {
         let mut state = Self::founded(id, Some(lost), signals);
         // This is no recovery, of which a store can have only 65,535.
         state.applied = copy.highest();
-        state.history = History::starting(state.applied);
+        state.history = ChangeLog::starting(state.applied);
         if let Some(identity) = &mut state.identity {
             (identity.base, identity.is_open) = (state.applied.0, false);
         }
@@ -296,7 +296,7 @@ impl State {
                 self.applied.0 += step;
                 if floor > 0 && (is_news || step > 0) {
                     // A watch must not resume here from a revision of the former store.
-                    self.history = History::starting(self.applied);
+                    self.history = ChangeLog::starting(self.applied);
                 }
             }
         }
@@ -497,7 +497,7 @@ impl State {
         self.applied = self.applied.max(Position(at.0.saturating_add(identity.base)));
         if at.recoveries() > identity.recovered.0 {
             // A watcher may have seen changes that the recovery has lost.
-            self.history = History::starting(self.applied);
+            self.history = ChangeLog::starting(self.applied);
         }
         identity.recovered = identity.recovered_by(at.recoveries());
         true
@@ -539,7 +539,7 @@ impl StateMachine for State {
         }
         self.members = members.into();
         if std::mem::take(&mut self.lacks_revision) {
-            self.history = History::starting(at);
+            self.history = ChangeLog::starting(at);
         }
         if self.identity.is_none() {
             self.locks.keep_members(at, members);
@@ -561,7 +561,7 @@ impl StateMachine for State {
         let (lacks_revision, signals) = (loaded.identity.is_none(), Arc::clone(&self.signals));
         *self = Self { lacks_revision, signals, ..loaded };
         if lacks_revision {
-            self.history = History::starting(Position(u64::MAX));
+            self.history = ChangeLog::starting(Position(u64::MAX));
         }
         self.index();
         self.signals.recorder.require_snapshot();

@@ -12,7 +12,7 @@ use spinglass_core::{Driver, Instant, Now};
 
 use super::directory::{ATTRIBUTE, Advert, Entry, GroupId, QueuePolicy};
 use super::discovery::{MARKER_TOPIC, NEWS_TIME, NEWS_TOPIC};
-use super::server::{Delivery, Ticket, WorkerId, WorkerTerms};
+use super::server::{ArrivedJob, Ticket, WorkerId, WorkerTerms};
 use super::service::Service;
 use super::wire::{Outcome, Work};
 use super::{
@@ -339,7 +339,7 @@ struct End {
 }
 
 impl Job {
-    fn new(shared: Arc<Shared>, Delivery { ticket, sender, work, deadline }: Delivery) -> Self {
+    fn new(shared: Arc<Shared>, ArrivedJob { ticket, sender, work, deadline }: ArrivedJob) -> Self {
         let Work { id, topic, group, again, content: Draft { headers, payload } } = work;
         let is_request = group == GroupId::RESPONDERS;
         let end = End { shared, ticket, is_request, deadline, outcome: None };

@@ -26,7 +26,7 @@ use self::absence::{Absence, Notice, REPEATS, Zones};
 pub(crate) use self::absence::{Contact, Sibling};
 use super::format::framing::Run;
 use super::format::stamp::HistoryKind;
-use super::receiving::delivery::Layer;
+use super::receiving::delivery::InternalConsumer;
 use super::retention::keep::TAIL_ROUNDS;
 use super::streams::set::Class;
 use super::{Cx, Multicast};
@@ -116,7 +116,7 @@ impl Asked {
 
 /// The state of a member's notices.
 #[derive(Debug)]
-pub(super) struct History {
+pub(super) struct Notices {
     kind: HistoryKind,
     age_max: Duration,
     /// When this member began to keep a history.
@@ -146,7 +146,7 @@ pub(super) struct History {
     subscribers: TopicId,
 }
 
-impl History {
+impl Notices {
     fn note_closed(&mut self, publisher: MemberId) {
         if !self.closed.contains(&publisher) {
             self.closed.push_back(publisher);
@@ -201,11 +201,11 @@ impl Multicast {
         let [publishers, subscribers] = NOTICE_TOPICS.map(|text| {
             let topic = TopicId::of_text(text, cx.crypto);
             cx.members.name_text(topic, text);
-            self.layers.insert(topic, Layer::History);
+            self.layers.insert(topic, InternalConsumer::History);
             self.skip_stale(topic);
             topic
         });
-        self.history = Some(Box::new(History {
+        self.history = Some(Box::new(Notices {
             kind,
             age_max,
             started: cx.now,
@@ -309,7 +309,7 @@ impl Multicast {
     }
 
     pub(crate) fn find_publishers(&mut self, age: Duration, now: Instant) {
-        if let Some(History { search, sought, .. }) = self.history.as_deref_mut() {
+        if let Some(Notices { search, sought, .. }) = self.history.as_deref_mut() {
             let earlier = sought.map(|(began, reach)| now.since(began).saturating_add(reach));
             *sought =
                 Some((now, age.max(earlier.filter(|_| search.is_some()).unwrap_or_default())));
@@ -320,7 +320,7 @@ impl Multicast {
     /// Has a publisher's history checked at its first packet around an absence of this member,
     /// which may come long before its offer.
     pub(super) fn check_after_absence(&mut self, publisher: MemberId, cx: &mut Cx<'_>) {
-        let Some(History { absence, checked, .. }) = self.history.as_deref_mut() else { return };
+        let Some(Notices { absence, checked, .. }) = self.history.as_deref_mut() else { return };
         let Some((number, since)) = absence.recent(cx.now) else { return };
         if checked.0 != number {
             *checked = (number, BTreeSet::new());

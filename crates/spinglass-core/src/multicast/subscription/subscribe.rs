@@ -10,7 +10,7 @@ use crate::interest::load::Load;
 use crate::interest::share::{Rating, Share, Sieve};
 use crate::multicast::format::framing::Assembler;
 use crate::multicast::history::ago;
-use crate::multicast::receiving::delivery::{Consumer, Layer};
+use crate::multicast::receiving::delivery::{Consumer, InternalConsumer};
 use crate::multicast::retention::keep::{NOTHING, TAIL_ROUNDS};
 use crate::multicast::sending::sender::RECENT_ROUNDS;
 use crate::multicast::streams::stream::Stream;
@@ -93,7 +93,7 @@ impl Multicast {
 
     /// Subscribes an internal component of the node to its topic. Call it before any stream of the
     /// topic is known.
-    pub(crate) fn expect(&mut self, topic: TopicId, layer: Layer) {
+    pub(crate) fn expect(&mut self, topic: TopicId, layer: InternalConsumer) {
         self.subscriptions.insert(topic, Start::Live);
         self.layers.insert(topic, layer);
     }

@@ -1,7 +1,7 @@
 //! Encodes the server's packets. None exceeds the client's Maximum Packet Size: the reason string
 //! is left out first, and then the whole packet.
 
-use spinglass_mqtt::{Delivery, Message, RECEIVE_MAX};
+use spinglass_mqtt::{Message, OutgoingPublish, RECEIVE_MAX};
 
 use super::properties::id;
 use super::reader::varint_size;
@@ -32,10 +32,10 @@ pub(crate) struct Outgoing<'a> {
     pub(crate) identifiers: &'a [u32],
 }
 
-impl<'a> From<&'a Delivery> for Outgoing<'a> {
-    fn from(delivery: &'a Delivery) -> Self {
-        let Delivery { packet_id: id, qos, is_duplicate, retain, expiry, .. } = *delivery;
-        let Delivery { message, identifiers, .. } = delivery;
+impl<'a> From<&'a OutgoingPublish> for Outgoing<'a> {
+    fn from(delivery: &'a OutgoingPublish) -> Self {
+        let OutgoingPublish { packet_id: id, qos, is_duplicate, retain, expiry, .. } = *delivery;
+        let OutgoingPublish { message, identifiers, .. } = delivery;
         Self { message, id, qos, is_duplicate, retain, expiry, identifiers }
     }
 }

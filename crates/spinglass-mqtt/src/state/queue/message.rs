@@ -9,7 +9,7 @@ use crate::protocol::topic;
 use crate::protocol::trailer::Author;
 use crate::protocol::wire::{Envelope, MessageId};
 use crate::state::account::{Account, Charge};
-use crate::{Delivery, Message, SubscribeOptions};
+use crate::{Message, OutgoingPublish, SubscribeOptions};
 
 /// A message shared by session queues. Its memory is accounted once, however many queues hold it.
 #[derive(Debug)]
@@ -133,13 +133,13 @@ impl Queued {
         packet_id: Option<u16>,
         is_duplicate: bool,
         wall_ms: u64,
-    ) -> Delivery {
+    ) -> OutgoingPublish {
         let message = Arc::clone(&self.held.message);
         let expiry =
             self.held.expires_ms().zip(message.expiry).map(|(at, most)| {
                 at.saturating_sub(wall_ms).div_ceil(1000).min(most.into()) as u32
             });
-        Delivery {
+        OutgoingPublish {
             message,
             packet_id,
             qos: self.qos,

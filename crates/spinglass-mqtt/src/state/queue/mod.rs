@@ -21,7 +21,7 @@ use super::retained::Retained;
 use super::snapshot::Changed;
 use super::spool::DiskShare;
 use crate::protocol::topic;
-use crate::{Delivery, SubscribeOptions};
+use crate::{OutgoingPublish, SubscribeOptions};
 
 /// The bytes of messages that one queue keeps in memory. An empty queue accepts a message of any
 /// size.
@@ -345,7 +345,7 @@ impl Queue {
 
     /// Appends the deliveries that may be sent now to `out`. Returns whether it stopped at
     /// `POLL_BYTES_MAX`, so that more may be ready.
-    pub(super) fn poll(&mut self, source: &Source<'_>, out: &mut Vec<Delivery>) -> bool {
+    pub(super) fn poll(&mut self, source: &Source<'_>, out: &mut Vec<OutgoingPublish>) -> bool {
         let mut work = 0;
         while work < POLL_BYTES_MAX
             && let Some(bytes) = self.step(source, out)
@@ -359,7 +359,7 @@ impl Queue {
 
     /// Processes the next queue entry and appends its delivery, if any, to `out`. Returns the bytes
     /// to send, or `None` if nothing can be sent now.
-    fn step(&mut self, source: &Source<'_>, out: &mut Vec<Delivery>) -> Option<usize> {
+    fn step(&mut self, source: &Source<'_>, out: &mut Vec<OutgoingPublish>) -> Option<usize> {
         if let Some((id, queued)) = self.unacked.get(self.sent) {
             (self.sent < self.window).then_some(())?;
             out.push(queued.delivery(Some(*id), true, source.wall_ms));

@@ -72,7 +72,7 @@ pub(super) struct Machine {
     pub(super) process: Option<Process>,
     pub(super) disk: Vec<Record>,
     pub(super) sessions: Vec<SessionRecord>,
-    history: History,
+    history: KeptBatches,
     pub(super) segments: BTreeMap<SegmentId, Vec<SessionRecord>>,
     pub(super) region: u32,
     pub(super) side: u64,
@@ -88,13 +88,13 @@ pub(super) struct Machine {
 
 /// A node's history, which outlasts its broker.
 #[derive(Default)]
-struct History {
+struct KeptBatches {
     records: BTreeMap<Index, Bytes>,
     bytes: usize,
     last: Index,
 }
 
-impl History {
+impl KeptBatches {
     fn append(&mut self, bytes: Bytes, now_ms: u64, bytes_max: usize) -> Index {
         self.last = (now_ms * 1_000_000).max(self.last + 1);
         self.bytes += bytes.len() + RECORD_BYTES;

@@ -25,7 +25,7 @@ use self::position::{Passed, Position, gap};
 pub(crate) use self::reading::{Need, Pass, Rewind};
 use crate::delivery::counter_header::{AFTER_DIRECT_HEADER, count_of};
 use crate::delivery::event::Event;
-use crate::delivery::item::{Delivery, Named, Usage};
+use crate::delivery::item::{Named, QueueEntry, Usage};
 use crate::delivery::names::Name;
 use crate::delivery::past::{StreamPosition, Topics, stream_key};
 use crate::delivery::subscription::Limits;
@@ -316,7 +316,7 @@ impl CatchUp {
     /// Passes a live event on, holds it back, or leaves it to the history.
     pub(crate) fn push_live(&mut self, item: Named, arrival: Arrival, out: Out<'_>) {
         let Some(stream) = item.delivery.stream() else {
-            if let Delivery::One(Event::MemberDown { id, reason: DownReason::Left, .. }) =
+            if let QueueEntry::One(Event::MemberDown { id, reason: DownReason::Left, .. }) =
                 item.delivery
             {
                 self.forget_left(id);
@@ -354,7 +354,7 @@ impl CatchUp {
 
     /// Notes a publisher's event. Its history is checked if the publisher is new to a subscription
     /// that begins in the past, or has restarted and may have left messages behind.
-    fn meet(&mut self, stream: &StreamId, delivery: &Delivery, now: Moment) {
+    fn meet(&mut self, stream: &StreamId, delivery: &QueueEntry, now: Moment) {
         let (id, age) = (stream.sender, now.since(Moment(0)));
         if self.begins_in_past && age < LATE_SEARCH_TIME && !self.publishers.contains_key(&id) {
             self.read_past(id, false, age < SEARCH_TIME);
@@ -380,8 +380,8 @@ impl CatchUp {
     }
 
     /// Has a publisher's direct records read if this live event follows them. Returns whether.
-    fn check_direct(&mut self, id: MemberId, delivery: &Delivery, age: Duration) -> bool {
-        let Delivery::One(Event::Message(message)) = delivery else { return false };
+    fn check_direct(&mut self, id: MemberId, delivery: &QueueEntry, age: Duration) -> bool {
+        let QueueEntry::One(Event::Message(message)) = delivery else { return false };
         let Some(reach_ms) = count_of(message, AFTER_DIRECT_HEADER) else { return false };
         if self.is_partial || matches!(self.topics, Topics::Passive(_)) {
             return false;
@@ -393,7 +393,7 @@ impl CatchUp {
 
     /// Whether a live event must wait for a catch-up. A mere check does not delay the next message
     /// of a single topic. With a pattern, another topic may lack an earlier one.
-    fn holds(&self, stream: &StreamId, delivery: &Delivery) -> bool {
+    fn holds(&self, stream: &StreamId, delivery: &QueueEntry) -> bool {
         let Some(publisher) = self.publishers.get(&stream.sender) else { return false };
         let Some(behind) = publisher.behind.as_ref().filter(|it| it.is_holding) else {
             return false;
@@ -406,7 +406,7 @@ impl CatchUp {
 
     /// Whether a stream would begin or resume with this event, although its earlier messages may
     /// lie in a period that is yet to be checked. They could not follow it.
-    fn would_skip_unchecked(&self, stream: &StreamId, delivery: &Delivery) -> bool {
+    fn would_skip_unchecked(&self, stream: &StreamId, delivery: &QueueEntry) -> bool {
         let Some(publisher) = self.publishers.get(&stream.sender) else { return false };
         let is_suspect = publisher.behind.as_ref().is_some_and(|behind| behind.is_suspect)
             || publisher.unchecked.is_some_and(|(_, is_known)| is_known);
@@ -417,13 +417,13 @@ impl CatchUp {
     }
 
     /// Whether a live event shows that messages are missing which a history may have.
-    fn reveals_missing(&self, stream: &StreamId, delivery: &Delivery) -> bool {
+    fn reveals_missing(&self, stream: &StreamId, delivery: &QueueEntry) -> bool {
         let Some(publisher) = self.publishers.get(&stream.sender) else { return false };
         if self.is_partial || publisher.history == Some(HistoryKind::None) {
             return false;
         }
         let position = publisher.streams.get(&source_of(stream));
-        if let Delivery::One(Event::Gap(gap)) = delivery {
+        if let QueueEntry::One(Event::Gap(gap)) = delivery {
             let end = gap.from.0.saturating_add(gap.packets);
             return gap.is_recoverable && position.is_none_or(|it| it.resume < end);
         }
@@ -486,7 +486,7 @@ impl CatchUp {
     fn pass_live(&mut self, item: Named, passed: Passed, age: Duration, out: Out<'_>) {
         let Named { delivery, name } = item;
         let (Some(stream), Some(packets)) = (delivery.stream(), delivery.extent()) else { return };
-        let is_owed = matches!(delivery, Delivery::One(Event::Gap(gap)) if gap.is_recoverable);
+        let is_owed = matches!(delivery, QueueEntry::One(Event::Gap(gap)) if gap.is_recoverable);
         if is_owed && self.is_before_start(&stream) {
             return;
         }
@@ -496,7 +496,7 @@ impl CatchUp {
         let position = self.position_mut(&stream, packets.start, passed);
         let mut emit = |delivery| out(Named { delivery, name: name.clone() }, age);
         match delivery {
-            Delivery::One(Event::Gap(gap)) => {
+            QueueEntry::One(Event::Gap(gap)) => {
                 if let Some(lost) = position.lose(gap, None) {
                     emit(Event::Gap(lost).into());
                 }

@@ -4,7 +4,7 @@ use spinglass_core::{Gap, Message, Sequence, StreamId};
 
 use super::Moment;
 use crate::delivery::event::Event;
-use crate::delivery::item::Delivery;
+use crate::delivery::item::QueueEntry;
 use crate::delivery::past::StreamPosition;
 use crate::history_log::record::Index;
 
@@ -63,7 +63,12 @@ impl Position {
     }
 
     /// Passes on the messages of a delivery that end at `floor` or later, and moves past them.
-    pub(super) fn pass(&mut self, delivery: Delivery, floor: u64, out: &mut impl FnMut(Delivery)) {
+    pub(super) fn pass(
+        &mut self,
+        delivery: QueueEntry,
+        floor: u64,
+        out: &mut impl FnMut(QueueEntry),
+    ) {
         let Some(packets) = delivery.packets() else { return out(delivery) };
         if packets.start >= floor && !self.is_resumed {
             self.advance(&delivery);
@@ -77,13 +82,13 @@ impl Position {
             if self.is_resumed && first.0 > self.next {
                 out(Event::Gap(gap(*stream, self.next, first.0)).into());
             }
-            let delivery = Delivery::One(event);
+            let delivery = QueueEntry::One(event);
             self.advance(&delivery);
             out(delivery);
         }
     }
 
-    fn advance(&mut self, delivery: &Delivery) {
+    fn advance(&mut self, delivery: &QueueEntry) {
         let Some(packets) = delivery.packets() else { return };
         (self.next, self.resume, self.is_resumed) = (packets.end, packets.end - 1, false);
         self.number = delivery.next_number();

@@ -10,7 +10,7 @@ use spinglass_core::{Gap, Incarnation, MemberId, StreamId};
 use super::position::{Passed, Position, gap};
 use super::{CatchUp, Missing, Out, Publisher, TRANSIT_TIME, source_of, stream_of};
 use crate::delivery::event::Event;
-use crate::delivery::item::{Delivery, Named};
+use crate::delivery::item::{Named, QueueEntry};
 use crate::delivery::names::Name;
 use crate::delivery::past::stream_key;
 use crate::delivery::temporary::StreamEnd;
@@ -278,7 +278,7 @@ impl CatchUp {
         stream: StreamId,
         index: Index,
         run: &Run,
-        emit: &mut impl FnMut(Delivery),
+        emit: &mut impl FnMut(QueueEntry),
     ) -> Result<(), Rewind> {
         let (source, end) = (source_of(&stream), run.end());
         let continued = pass.open.remove(&source).filter(|it| it.next_packet == run.first);
@@ -307,7 +307,7 @@ impl CatchUp {
         let pushed = assembler.push_recorded(stream, run, |assembled| {
             let delivery = match assembled {
                 Assembled::One(whole) => Event::Message(whole.of(stream)).into(),
-                Assembled::Batch(batch) => Delivery::Batch(batch),
+                Assembled::Batch(batch) => QueueEntry::Batch(batch),
             };
             position.pass(delivery, floor, emit);
         });
@@ -335,7 +335,7 @@ impl CatchUp {
         pass: &mut Pass,
         source: Source,
         span: &Span,
-        emit: &mut impl FnMut(Delivery),
+        emit: &mut impl FnMut(QueueEntry),
     ) -> Result<(), Rewind> {
         let (stream, floor) = (stream_of(pass.publisher, source), self.floor_of(pass.publisher));
         let mut lost = gap(stream, span.packets.start, span.packets.end);

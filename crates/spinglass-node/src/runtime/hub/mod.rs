@@ -22,7 +22,7 @@ use self::polling::Polled;
 use self::replay::Floors;
 pub(crate) use self::router::Router;
 use crate::delivery::event::Event;
-use crate::delivery::item::Delivery;
+use crate::delivery::item::QueueEntry;
 use crate::delivery::names::{Name, Names};
 use crate::delivery::subscription::SharedQueue;
 use crate::delivery::temporary::TemporaryStreams;
@@ -86,7 +86,7 @@ struct Topic {
     /// The topic's subscribers, each with its start position in every stream, so that it skips
     /// older messages replayed for other subscribers.
     readers: Vec<(Reader, Floors)>,
-    events: Vec<Delivery>,
+    events: Vec<QueueEntry>,
     /// The age of the messages among those events.
     delay: Duration,
     /// The stream positions at which live delivery starts, for live-only subscribers that join
@@ -292,17 +292,17 @@ impl Hub {
 
     pub(crate) fn gather_batch(&mut self, batch: MessageBatch) {
         self.gathered = true;
-        self.gather_on(batch.stream().topic.plain(), Delivery::Batch(batch));
+        self.gather_on(batch.stream().topic.plain(), QueueEntry::Batch(batch));
     }
 
-    fn gather_on(&mut self, id: TopicId, delivery: Delivery) {
+    fn gather_on(&mut self, id: TopicId, delivery: QueueEntry) {
         // The last subscriber may be gone while the core still delivers.
         if let Some(topic) = self.topics.get_mut(&id) {
             if topic.delay != self.delay {
                 self.dropped += topic.hand_over(id, &mut self.deserted);
                 topic.delay = self.delay;
             }
-            if matches!(delivery, Delivery::One(Event::Gap(gap)) if !gap.is_recoverable) {
+            if matches!(delivery, QueueEntry::One(Event::Gap(gap)) if !gap.is_recoverable) {
                 self.gaps.insert(id);
             }
             self.temporary.note(&delivery, &self.names);
@@ -458,7 +458,7 @@ impl Topic {
             } else if floors.is_empty() {
                 queue.extend_delayed(events.iter().cloned(), name, *delay)
             } else {
-                let events = events.iter().cloned().flat_map(Delivery::into_events);
+                let events = events.iter().cloned().flat_map(QueueEntry::into_events);
                 queue.extend_delayed(events.filter_map(|it| floors.clip(&it)), name, *delay)
             };
             dropped += lost.unwrap_or(0);

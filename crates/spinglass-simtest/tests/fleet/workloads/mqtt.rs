@@ -9,7 +9,9 @@ use std::time::Duration;
 
 use spinglass::env;
 use spinglass::env::simulated::time;
-use spinglass_mqtt::{Client, Connect, Delivery, Message, Refusal, Rights, SubscribeOptions};
+use spinglass_mqtt::{
+    Client, Connect, Message, OutgoingPublish, Refusal, Rights, SubscribeOptions,
+};
 
 use super::{Failure, Probe, Workload};
 use crate::dice::{self, chance, seconds};
@@ -83,7 +85,7 @@ async fn publish(client: &mut Client, topic: &str, payload: Vec<u8>, retain: boo
 
 /// Receives and acknowledges the next messages. A gap notice is `None`.
 async fn receive(client: &mut Client) -> Result<Vec<Option<Id>>, Refusal> {
-    let mut deliveries: Vec<Delivery> = Vec::new();
+    let mut deliveries: Vec<OutgoingPublish> = Vec::new();
     poll_fn(|cx| client.poll_deliveries(cx, &mut deliveries)).await?;
     for id in deliveries.iter().filter_map(|it| it.packet_id) {
         client.acknowledge(id);

@@ -14,7 +14,7 @@ use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
 use spinglass_order::placement::Profile;
 use spinglass_order::{
-    Delivery, Generation, Index, Input, Keep, Member, MemberId, MemberIncarnation, Notice, Packets,
+    Generation, Index, Input, Keep, LogEvent, Member, MemberId, MemberIncarnation, Notice, Packets,
     Roster, Settings, View, ViewMember,
 };
 
@@ -669,10 +669,10 @@ impl Engine {
         ));
     }
 
-    fn deliver(&mut self, now: Duration, delivery: Delivery) {
+    fn deliver(&mut self, now: Duration, delivery: LogEvent) {
         let own = self.own;
         match delivery {
-            Delivery::Run { at, sender, packets } => {
+            LogEvent::Run { at, sender, packets } => {
                 let messages = if self.is_asked() {
                     self.payloads.deliver(at, sender, packets)
                 } else {
@@ -688,17 +688,17 @@ impl Engine {
                 self.steps.push_back(Step::Messages { after, from: sender, own, messages });
                 self.payloads.release(self.member.protocol().oldest());
             }
-            Delivery::Skip { sender, packets, .. } => {
+            LogEvent::Skip { sender, packets, .. } => {
                 self.payloads.remove(sender, packets);
                 if sender == own {
                     self.steps.push_back(Step::LeftOut(packets));
                 }
             }
-            Delivery::View(view) => {
+            LogEvent::View(view) => {
                 self.position = self.position.in_generation(view.generation.number);
                 self.change_view(&view);
             }
-            Delivery::StateWanted { at } => self.steps.push_back(Step::Save(at, self.position)),
+            LogEvent::StateWanted { at } => self.steps.push_back(Step::Save(at, self.position)),
         }
     }
 

@@ -32,7 +32,7 @@ const fn keepers_for(agents: usize) -> usize {
     }
 }
 
-struct History {
+struct Operations {
     cluster: Cluster,
     /// The percentage of machines with a disk.
     disks: usize,
@@ -55,7 +55,7 @@ pub(super) async fn run() -> u64 {
     note(format_args!("{agents} agents, {options:?}"));
     let cluster = Cluster::new(options, [0, 1_000, 10_000][below(3)]);
     let mut history =
-        History { cluster, disks, regions, may_split: false, disturbed_since: Some(time()) };
+        Operations { cluster, disks, regions, may_split: false, disturbed_since: Some(time()) };
     history.boot(agents, expect).await;
     for _ in 0..2 + below(4) {
         history.step().await;
@@ -65,7 +65,7 @@ pub(super) async fn run() -> u64 {
     history.cluster.network.sent()
 }
 
-impl History {
+impl Operations {
     fn add(&mut self) -> usize {
         let is_busy = self.cluster.machines.is_empty() || chance(70);
         self.cluster.add(chance(self.disks), below(self.regions), is_busy)

@@ -80,7 +80,7 @@ impl Ticket {
 }
 
 #[derive(Debug)]
-pub(super) struct Delivery {
+pub(super) struct ArrivedJob {
     pub(super) ticket: Ticket,
     pub(super) sender: MemberId,
     pub(super) work: Work,
@@ -192,7 +192,12 @@ impl Server {
 
     /// Dequeues a worker's next runnable job. `is_polled` means that the application is polling and
     /// will not wait for one.
-    pub(super) fn take(&mut self, id: WorkerId, is_polled: bool, now: Instant) -> Option<Delivery> {
+    pub(super) fn take(
+        &mut self,
+        id: WorkerId,
+        is_polled: bool,
+        now: Instant,
+    ) -> Option<ArrivedJob> {
         if is_polled && !self.workers.get(&id)?.was_read {
             self.assume_permits(id, now);
         }
@@ -359,7 +364,7 @@ impl Server {
         };
         let ticket = Ticket { connection, attempt, worker: id, job };
         self.enqueue(Queued {
-            delivery: Delivery { ticket, sender, work, deadline },
+            delivery: ArrivedJob { ticket, sender, work, deadline },
             permit,
             since: now,
         });

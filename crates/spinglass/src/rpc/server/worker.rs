@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use spinglass_core::{Instant, MemberId, Pattern};
 
-use super::{BUSY_BYTES, Delivery};
+use super::{ArrivedJob, BUSY_BYTES};
 use crate::rpc::directory::Entry;
 use crate::rpc::wire::{Outcome, Work};
 
@@ -43,7 +43,7 @@ pub(super) enum Permit {
 
 #[derive(Debug)]
 pub(super) struct Queued {
-    pub(super) delivery: Delivery,
+    pub(super) delivery: ArrivedJob,
     pub(super) permit: Permit,
     /// When the job was queued, or its permission to start last changed.
     pub(super) since: Instant,
@@ -168,7 +168,7 @@ impl Worker {
 
     /// Dequeues the next job that is permitted to start and has not timed out, and counts it as
     /// running.
-    pub(super) fn take(&mut self, now: Instant) -> Option<Delivery> {
+    pub(super) fn take(&mut self, now: Instant) -> Option<ArrivedJob> {
         if let Some(at) = self.taken_at.take() {
             self.job_time = Some(smoothed(self.job_time, now.since(at)));
         }

@@ -10,7 +10,7 @@ use spinglass_core::{Instant, MemberId, Prng};
 use crate::rpc::client::{CallId, Ended, Progress, Terms};
 use crate::rpc::directory::{Advert, Directory, Entry, GroupId};
 use crate::rpc::endpoint::{Cx, Endpoint, Remote};
-use crate::rpc::server::{Delivery, WorkerId, WorkerTerms};
+use crate::rpc::server::{ArrivedJob, WorkerId, WorkerTerms};
 use crate::rpc::wire::{Outcome, Work};
 use crate::rpc::{Responder, RpcError};
 
@@ -31,7 +31,7 @@ pub(super) struct Member {
     due: Option<Instant>,
     workers: Vec<WorkerId>,
     capacity: usize,
-    running: Vec<(Instant, Delivery)>,
+    running: Vec<(Instant, ArrivedJob)>,
     /// The maximum number of jobs that this simulated member runs at once. Each takes `job_time`.
     pub(super) concurrency: usize,
     pub(super) job_time: Duration,
