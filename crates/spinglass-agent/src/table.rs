@@ -209,7 +209,7 @@ pub async fn zones(node: &Node, zone: Option<&str>) -> Result<Vec<ZoneInfo>, Req
     };
     let mut zones = Vec::new();
     for path in paths {
-        zones.push(describe_zone(&table.zone(&path).await?, (&region, &own), node));
+        zones.push(describe_zone(&table.zone(&path).await?, &region, &own, node));
     }
     Ok(zones)
 }
@@ -228,7 +228,7 @@ pub fn is_own(row: &TableRow, region: &ZonePath, own: SocketAddr) -> bool {
 
 /// Converts a zone's table rows to their API form. The local agent's attributes are taken from
 /// `own`, so that they include changes not yet published.
-fn describe_zone(zone: &Zone, (region, own): (&ZonePath, &Row), node: &Node) -> ZoneInfo {
+fn describe_zone(zone: &Zone, region: &ZonePath, own: &Row, node: &Node) -> ZoneInfo {
     let address = node.local_addr();
     let rows = zone.rows.iter().map(|ZoneRow { row, age, .. }| {
         let (is_agent, is_own) = (row.kind() == RowKind::Agent, is_own(row, region, address));

@@ -280,7 +280,7 @@ impl GroupKeys {
     /// # Errors
     /// A line is wrong, or there is no key.
     pub fn parse(text: &str, path: &Path) -> Result<Self, KeyError> {
-        let keys = parse_epoch_keys(text, path, (GROUP_TAG, "not a group key"))?;
+        let keys = parse_epoch_keys(text, path, GROUP_TAG, "not a group key")?;
         Ok(Self { keys })
     }
 
@@ -357,7 +357,8 @@ pub(crate) type EpochKeys = BTreeMap<Epoch, Zeroizing<[u8; 32]>>;
 pub(crate) fn parse_epoch_keys(
     text: &str,
     path: &Path,
-    (tag, not_one): (&str, &'static str),
+    tag: &str,
+    not_one: &'static str,
 ) -> Result<EpochKeys, KeyError> {
     let mut keys = BTreeMap::new();
     for (number, line) in (1..).zip(text.lines()) {

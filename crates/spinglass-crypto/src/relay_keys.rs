@@ -51,7 +51,7 @@ impl RelayKeys {
     /// It can't be read, others can read it, or a line is wrong.
     pub fn load(path: &Path) -> Result<Self, KeyError> {
         let text = read_private(path)?;
-        let keys = parse_epoch_keys(&text, path, (RELAY_TAG, "not a relay key"))?;
+        let keys = parse_epoch_keys(&text, path, RELAY_TAG, "not a relay key")?;
         Ok(Self { keys })
     }
 

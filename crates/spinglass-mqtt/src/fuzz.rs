@@ -39,7 +39,7 @@ pub fn exercise(input: &[u8]) {
         let (agent, small) = (u64::from(argument % 3), argument >> 5);
         if operation >= 0x80 {
             let client = links.last().map_or(0, |link: &Arc<Link>| link.client);
-            exchange(&mut state, (operation, agent, client), body);
+            exchange(&mut state, operation, agent, client, body);
             continue;
         }
         match (operation % 13, links.iter().rev().nth(usize::from(argument % 4)).cloned()) {
@@ -116,7 +116,7 @@ fn patched<T: Codec + std::fmt::Debug>(value: &T, patch: &[u8]) -> Option<T> {
 
 /// Feeds the broker a peer's call, a response or stored sessions, made from arbitrary bytes or by
 /// mutating the broker's own output.
-fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body: &[u8]) {
+fn exchange(state: &mut State, operation: u8, agent: u64, client: u64, body: &[u8]) {
     let may_publish = &|_: &str| agent > 0;
     match operation % 6 {
         0 => match Call::parse(body) {

@@ -238,7 +238,8 @@ impl Checker {
     /// over budget within a round, and no missing packet is offered.
     fn check_node(
         &mut self,
-        (at, member): (Instant, usize),
+        at: Instant,
+        member: usize,
         node: &Node,
         to: &Destinations,
         datagram: &[u8],
@@ -281,7 +282,7 @@ impl Checker {
                 }
                 Frame::Tail(digest) if !self.tampered.contains(&member) => {
                     for entry in &digest.entries {
-                        self.check_entry((at, member), node, entry);
+                        self.check_entry(at, member, node, entry);
                     }
                 }
                 _ => (),
@@ -290,7 +291,7 @@ impl Checker {
     }
 
     /// Checks that a digest's sender has the packets that it offers.
-    fn check_entry(&mut self, (at, member): (Instant, usize), node: &Node, entry: &Entry) {
+    fn check_entry(&mut self, at: Instant, member: usize, node: &Node, entry: &Entry) {
         let newest = entry.low.max(entry.high.saturating_sub(ENTRY_LOOK_BACK))..entry.high;
         let is_missing = |number: &u64| entry.missing.iter().any(|range| range.contains(number));
         let mut offered = newest.filter(|number| !is_missing(number));
@@ -358,7 +359,7 @@ impl Observer for Checker {
     ) {
         if self.inspect {
             for datagram in segments.chunks(transmit.segment_bytes.max(1)) {
-                self.check_node((at, member), node, &transmit.to, datagram);
+                self.check_node(at, member, node, &transmit.to, datagram);
             }
         }
     }

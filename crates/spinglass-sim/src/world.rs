@@ -466,10 +466,10 @@ impl World {
                 Entry::Timer { member } => self.on_timer(member as usize, observer),
                 Entry::Arrives { to, from, port, held, bytes } => {
                     if held || self.is_read(to as usize, port) {
-                        self.on_arrival((to, from, port), held, bytes, observer);
+                        self.on_arrival(to, from, port, held, bytes, observer);
                     }
                 }
-                Entry::Comes { to, from, port, bytes } => self.enter(from, (to, port), bytes),
+                Entry::Comes { to, from, port, bytes } => self.enter(from, to, port, bytes),
                 Entry::Core { core } => self.on_core(core, observer),
             }
         }
@@ -556,7 +556,9 @@ impl World {
 
     fn on_arrival(
         &mut self,
-        (to, from, port): (u32, Source, u16),
+        to: u32,
+        from: Source,
+        port: u16,
         held: bool,
         bytes: Arc<[u8]>,
         observer: &mut impl Observer,

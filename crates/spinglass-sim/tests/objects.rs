@@ -66,7 +66,8 @@ fn has(world: &World, agent: usize, name: &ObjectName, bytes: &Bytes) -> bool {
 fn run_until_held(
     world: &mut World,
     agents: &[usize],
-    (name, bytes): (&ObjectName, &Bytes),
+    name: &ObjectName,
+    bytes: &Bytes,
     observer: &mut impl Observer,
 ) {
     for _ in 0..60 {
@@ -153,8 +154,8 @@ fn all_agents_fetch_two_objects_without_exceeding_the_per_round_budgets() {
             world.fetch_object(agent, other, &mut budgets).unwrap();
         }
         let all: Vec<usize> = (0..AGENTS).collect();
-        run_until_held(&mut world, &all, (&name, &small), &mut budgets);
-        run_until_held(&mut world, &all, (&other, &large), &mut budgets);
+        run_until_held(&mut world, &all, &name, &small, &mut budgets);
+        run_until_held(&mut world, &all, &other, &large, &mut budgets);
         let (served, asked) = budgets.most();
         (most_served, most_asked) = (served.max(most_served), asked.max(most_asked));
         let helpers = (0..AGENTS).filter(|agent| world.stats(*agent).object_pieces_sent > 0);
@@ -177,7 +178,7 @@ fn an_object_fetch_succeeds_despite_a_dead_source() {
         run(&mut world, 8, &mut Blind);
         // A second agent gets a copy; then the owner crashes while three others fetch.
         world.fetch_object(1, name, &mut Blind).unwrap();
-        run_until_held(&mut world, &[1], (&name, &bytes), &mut Blind);
+        run_until_held(&mut world, &[1], &name, &bytes, &mut Blind);
         let late = [2, 3, 12];
         for agent in late.iter() {
             world.fetch_object(*agent, name, &mut Blind).unwrap();
@@ -194,7 +195,7 @@ fn an_object_fetch_succeeds_despite_a_dead_source() {
                 world.fetch_object(agent, name, &mut Blind).unwrap();
             }
         }
-        run_until_held(&mut world, &late, (&name, &bytes), &mut Blind);
+        run_until_held(&mut world, &late, &name, &bytes, &mut Blind);
     }
     assert!(gave_up <= seeds().count().div_ceil(10), "{gave_up} fetches gave up");
 }
@@ -215,7 +216,7 @@ fn forged_object_pieces_are_rejected_and_the_fetch_still_completes() {
         for agent in honest.iter() {
             world.fetch_object(*agent, name, &mut Blind).unwrap();
         }
-        run_until_held(&mut world, &honest, (&name, &bytes), &mut Blind);
+        run_until_held(&mut world, &honest, &name, &bytes, &mut Blind);
         whole += honest.len();
         for agent in honest {
             let stats = world.stats(agent);

@@ -123,7 +123,7 @@ impl Watchdog {
         let pipe = self.activate(slot, lock);
         let pipe = pipe.map_err(|error| Failure::Failed(format!("no watchdog: {error}")))?;
         let _exit = HookExit(self, slot);
-        let script = registered((slot, term), "exit", command);
+        let script = registered(slot, term, "exit", command);
         hook::run(&script, pipe.into(), variables, timeout).await
     }
 
@@ -144,7 +144,7 @@ impl Watchdog {
         };
         let exit = HookExit(self, slot);
         let (script, input) = match pipe {
-            Some(pipe) => (registered((slot, term), ":", &self.stop_hook), pipe.into()),
+            Some(pipe) => (registered(slot, term, ":", &self.stop_hook), pipe.into()),
             None => (self.stop_hook.clone(), Stdio::null()),
         };
         hook::run(&script, input, variables, STOP_TIMEOUT).await?;
@@ -257,7 +257,7 @@ impl Slots {
 
 /// Returns a script that registers with the watchdog through its standard input, then runs
 /// `command`. The hook registers itself, since the agent may be killed right after spawning it.
-fn registered((slot, term): (u16, u64), on_failure: &str, command: &str) -> String {
+fn registered(slot: u16, term: u64, on_failure: &str, command: &str) -> String {
     format!("(echo running {slot} {term} $$ >&0) || {on_failure}; exec </dev/null; {command}")
 }
 

@@ -23,7 +23,8 @@ const GAP: &str = "  ";
 /// Renders the details panel of a machine: its name, any problem, and its attributes.
 pub(super) fn panel(
     entry: &Entry,
-    (columns, rows): (usize, usize),
+    columns: usize,
+    rows: usize,
     now: DateTime<Local>,
     theme: Theme,
 ) -> Vec<Line<'static>> {

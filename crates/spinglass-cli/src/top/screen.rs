@@ -494,8 +494,8 @@ impl Screen {
         let shows_panel = entry.path().is_none() && (self.is_roomy || self.is_open);
         let beside = match shows_panel {
             false => Vec::new(),
-            true if self.is_roomy => panel(&entry, (columns, left), now, self.theme),
-            true => panel(&entry, (columns, room / 2), now, self.theme),
+            true if self.is_roomy => panel(&entry, columns, left, now, self.theme),
+            true => panel(&entry, columns, room / 2, now, self.theme),
         };
         let gap = usize::from(self.is_roomy && shows_panel);
         self.in_sight = room.saturating_sub(1 + gap + beside.len()).max(1);

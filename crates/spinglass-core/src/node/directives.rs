@@ -435,7 +435,7 @@ impl Node {
         let holder = trust.check(from.id, now.wall_s())?;
         self.stats.signatures_checked += 1;
         let key = *holder.certified.public_key();
-        if !ask.is_of((from.id, &key), &mut *self.crypto) {
+        if !ask.is_of(from.id, &key, &mut *self.crypto) {
             return Err(Reject::Forged);
         }
         let asker = Asker { id: from.id, at: from.address, under };

@@ -243,19 +243,19 @@ impl Node {
         }
         let cx = &mut table_cx!(self, now.wall_ms, Some(from));
         if let Some(inventory) = inventory.filter(|_| region == *self.table.region()) {
-            self.table.report_listed((RowKey::of_hash(Hash(from.id.0)), to), inventory, cx);
+            self.table.report_listed(RowKey::of_hash(Hash(from.id.0)), to, inventory, cx);
         }
         match frame {
             Frame::TableDigest(digest) => self.table.on_digest(to, &region, &digest, cx),
             Frame::Inventory(inventory) => {
-                self.table.report_missing((RowKey::of_hash(Hash(from.id.0)), to), &inventory, cx);
+                self.table.report_missing(RowKey::of_hash(Hash(from.id.0)), to, &inventory, cx);
                 self.table.on_inventory(to, &region, &inventory, cx);
             }
             Frame::Want(want) => self.table.on_want(to, &region, &want, cx),
             Frame::List(cursor) => {
                 let (asker, is_silent) =
                     (RowKey::of_hash(Hash(from.id.0)), |it| self.detector.is_unresponsive(it));
-                self.table.on_list((to, &region), (asker, cursor), is_silent, cx);
+                self.table.on_list(to, &region, asker, cursor, is_silent, cx);
             }
             Frame::Page(page) => self.table.on_page(to, page, cx),
             Frame::LostRequest(request) => self.table.on_lost_request(to, &region, &request, cx),

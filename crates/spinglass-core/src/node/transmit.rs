@@ -129,7 +129,7 @@ impl Node {
     ) -> Option<Transmit> {
         match due {
             Due::Send(to, flow, bytes) => {
-                self.write_queued((to, flow, bytes), segments_max, now, buffer)
+                self.write_queued(to, flow, bytes, segments_max, now, buffer)
             }
             Due::SendDirect(to) => match windows!(self).pop_direct(to)? {
                 Unicast::Frame(_, frame) => {

@@ -187,7 +187,9 @@ impl Node {
     /// that are ready for the same packets.
     pub(super) fn write_queued(
         &mut self,
-        (to, flow, bytes): (SocketAddr, FlowId, u64),
+        to: SocketAddr,
+        flow: FlowId,
+        bytes: u64,
         segments_max: usize,
         now: Instant,
         buffer: &mut Vec<u8>,
@@ -199,7 +201,7 @@ impl Node {
         let (is_forwarded, source) = (flow.kind() == PacketKind::Spread, Source::Queue(to, bytes));
         let role = windows!(self).role(to, &flow);
         let batch = Batch { flow, port, is_forwarded, role, source, segments_max };
-        let paths = windows!(self).in_step_with((to, flow, bytes), now);
+        let paths = windows!(self).in_step_with(to, flow, bytes, now);
         let destinations = Destinations::Members(paths.clone());
         let (transmit, taken) = self.write_batch(batch, destinations, now, buffer);
         if flow == flow.resent() {

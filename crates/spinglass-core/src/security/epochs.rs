@@ -108,7 +108,7 @@ impl KeyAsk {
     }
 
     /// Whether the member with this id and public key signed the request.
-    pub(crate) fn is_of(&self, (id, key): (MemberId, &PublicKey), crypto: &mut dyn Crypto) -> bool {
+    pub(crate) fn is_of(&self, id: MemberId, key: &PublicKey, crypto: &mut dyn Crypto) -> bool {
         crypto.verify(key, &context(self.epoch, &self.offer, id), &self.signature)
     }
 }

@@ -113,8 +113,10 @@ impl Table {
     /// omitting agents for which `is_silent` holds.
     pub(crate) fn on_list(
         &mut self,
-        (to, region): (SocketAddr, &ZonePath),
-        (asker, from): (RowKey, Cursor),
+        to: SocketAddr,
+        region: &ZonePath,
+        asker: RowKey,
+        from: Cursor,
         is_silent: impl Fn(RowKey) -> bool,
         cx: &mut TableCx<'_>,
     ) {

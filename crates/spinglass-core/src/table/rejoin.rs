@@ -54,7 +54,8 @@ impl Table {
     /// version that was already dropped.
     pub(crate) fn report_missing(
         &mut self,
-        (agent, address): (RowKey, SocketAddr),
+        agent: RowKey,
+        address: SocketAddr,
         theirs: &Inventory,
         cx: &mut TableCx<'_>,
     ) {

@@ -46,7 +46,8 @@ impl Table {
     /// whose row has been dropped here.
     pub(crate) fn report_listed(
         &mut self,
-        (sender, to): (RowKey, SocketAddr),
+        sender: RowKey,
+        to: SocketAddr,
         theirs: &Inventory,
         cx: &mut TableCx<'_>,
     ) {

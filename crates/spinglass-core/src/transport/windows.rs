@@ -331,7 +331,9 @@ impl Windows {
     /// one send can serve them all.
     pub(crate) fn in_step_with(
         &self,
-        (to, flow, bytes): (SocketAddr, FlowId, u64),
+        to: SocketAddr,
+        flow: FlowId,
+        bytes: u64,
         now: Instant,
     ) -> Vec<SocketAddr> {
         let Some(own) = self.flow(to, &flow) else { return Vec::new() };

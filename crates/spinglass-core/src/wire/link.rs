@@ -449,7 +449,7 @@ impl Link {
         match (sealer, found, position) {
             (Sealer::Claimed(_), ..) => crypto.forget(key),
             (Sealer::Known(_), Some(record), _) => {
-                self.meet((name, header.epoch), record, key, header.counter, crypto);
+                self.meet(name, header.epoch, record, key, header.counter, crypto);
             }
             (Sealer::Known(_), None, Some(position)) => {
                 self.note_received(position, header.counter);
@@ -477,7 +477,7 @@ impl Link {
         let boot = record.boot();
         let key = crypto.link_key(epoch, &boot.sender, &boot.salt, boot.generation);
         if let Some(key) = key {
-            self.meet((name, epoch), Arc::clone(record), key, counter, crypto);
+            self.meet(name, epoch, Arc::clone(record), key, counter, crypto);
         }
     }
 
@@ -496,7 +496,8 @@ impl Link {
     /// and marks `counter` as seen.
     fn meet(
         &mut self,
-        (name, epoch): (BootName, Epoch),
+        name: BootName,
+        epoch: Epoch,
         record: Arc<MemberRecord>,
         key: LinkKey,
         counter: u64,

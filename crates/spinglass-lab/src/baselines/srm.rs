@@ -200,12 +200,7 @@ impl Srm {
         self.set_request(sequence, cx);
     }
 
-    fn on_request(
-        &mut self,
-        from: usize,
-        (sequence, theirs): (u64, Duration),
-        cx: &mut Cx<'_, Self>,
-    ) {
+    fn on_request(&mut self, from: usize, sequence: u64, theirs: Duration, cx: &mut Cx<'_, Self>) {
         if self.held.contains_key(&sequence) {
             self.prepare_answer(from, sequence, cx);
             return;
@@ -377,7 +372,7 @@ impl Protocol for Srm {
                 }
             }
             Message::Request { sequence, distance } => {
-                self.on_request(from, (sequence, distance), cx);
+                self.on_request(from, sequence, distance, cx);
             }
             Message::Session { next: 0 } => (),
             Message::Session { next } => self.learn(next - 1, cx),

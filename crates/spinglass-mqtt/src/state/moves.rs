@@ -222,7 +222,7 @@ impl State {
         let has_arrived = match (best, replica) {
             (Some(best), _) => self.import((client, epoch), best),
             (None, Some(replica)) if own.is_none() && replica.is_rebuildable() => {
-                self.rebuild((client, epoch), login, replica);
+                self.rebuild(client, epoch, login, replica);
                 true
             }
             _ => {
@@ -261,7 +261,7 @@ impl State {
         let checkpoint = self.checkpoint();
         self.announce(client, &checkpoint);
         self.discard_copy(client, own.is_some_and(|it| it.1 < session.stamps.connected));
-        self.arrive((client, epoch), session, since_ms);
+        self.arrive(client, epoch, session, since_ms);
         for agent in gaps {
             self.report_gap_soon(agent, None);
         }
@@ -270,7 +270,7 @@ impl State {
     }
 
     /// Creates a session from its replica.
-    fn rebuild(&mut self, (client, epoch): (ClientKey, Stamp), login: &Connect, replica: Replica) {
+    fn rebuild(&mut self, client: ClientKey, epoch: Stamp, login: &Connect, replica: Replica) {
         let mut session = self.new_session(login.user.as_deref());
         (session.info.id, session.info.user) = (login.id.clone(), login.user.clone());
         (session.rights, session.ahead) = (login.rights.clone(), replica.positions());
@@ -283,7 +283,7 @@ impl State {
         }
         let open = session.queue.resume(summary.progress);
         session.lag = Some(Lag::new(LagRecord { open, ..LagRecord::default() }, i64::MIN));
-        self.arrive((client, epoch), session, summary.streams_since_ms);
+        self.arrive(client, epoch, session, summary.streams_since_ms);
     }
 
     /// Prepares a session whose latest copy, at `agent`, is out of reach. That copy may have had
@@ -325,7 +325,8 @@ impl State {
     /// from `streams_since_ms` on.
     fn arrive(
         &mut self,
-        (client, epoch): (ClientKey, Stamp),
+        client: ClientKey,
+        epoch: Stamp,
         mut session: Box<Session>,
         streams_since_ms: i64,
     ) {

@@ -254,7 +254,7 @@ impl Client {
             let next = match (cx.network.path(*member), &peer.state) {
                 (Some(path), State::Open(_)) => peer.transmit(path, &mut self.finished, cx),
                 (Some(path), _) => {
-                    peer.connect((*member, path), &mut self.rng, &mut self.finished, cx)
+                    peer.connect(*member, path, &mut self.rng, &mut self.finished, cx)
                 }
                 (None, State::Open(_)) => peer.close(CallError::Reset, &mut self.finished),
                 (None, _) => peer.close(CallError::Unavailable, &mut self.finished),
@@ -315,7 +315,8 @@ impl Peer {
 
     fn connect(
         &mut self,
-        (member, path): (MemberId, Path),
+        member: MemberId,
+        path: Path,
         rng: &mut Prng,
         finished: &mut Finished,
         cx: &mut Cx<'_>,

@@ -293,7 +293,7 @@ impl AddressMonitor {
         let backoff = Backoff::after(failures);
         for _ in 0..ASKED_MAX.min(others.len()) {
             let peer = others.swap_remove(first.take().unwrap_or_else(|| rng.index(others.len())));
-            let answer = paths::ask(shared, (peer, Task::Look), backoff, rng).await?;
+            let answer = paths::ask(shared, peer, Task::Look, backoff, rng).await?;
             let Some(answer) = answer else {
                 seen.failures = Some((failures.saturating_add(1), Instant::now()));
                 continue;

@@ -126,7 +126,7 @@ async fn probe(
     let candidates = last.into_iter().chain(asker).chain(peers).take(CANDIDATES_MAX);
     let peers = candidates.filter(|peer| peer.ip() != network && local_ip(*peer) == Some(network));
     for peer in peers.take(ASKED_MAX).collect::<Vec<_>>() {
-        if paths::ask(shared, (peer, Task::Look), Backoff::default(), rng).await?.is_some() {
+        if paths::ask(shared, peer, Task::Look, Backoff::default(), rng).await?.is_some() {
             return Some(Some(peer));
         }
     }

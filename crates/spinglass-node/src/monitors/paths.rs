@@ -126,9 +126,9 @@ async fn attempt(
             break;
         }
         let whom = others.swap_remove(rng.index(others.len()));
-        let Some(seen) = ask(shared, (whom, Task::Look), *backoff, rng).await? else { continue };
+        let Some(seen) = ask(shared, whom, Task::Look, *backoff, rng).await? else { continue };
         is_silent = false;
-        let tried = ask(shared, (whom, Task::Try), *backoff, rng).await?;
+        let tried = ask(shared, whom, Task::Try, *backoff, rng).await?;
         if tried.is_some_and(|tried| tried.address == seen.address) {
             return Some(Some(seen.address));
         }
@@ -163,7 +163,8 @@ fn answer_timeout(node: &CoreNode, whom: SocketAddr, task: Task) -> Duration {
 /// outer `None` means that the node has stopped.
 pub(crate) async fn ask(
     shared: &Shared,
-    (whom, task): (SocketAddr, Task),
+    whom: SocketAddr,
+    task: Task,
     backoff: Backoff,
     rng: &mut Prng,
 ) -> Option<Option<PathAnswer>> {

@@ -84,7 +84,8 @@ impl Found {
     /// Applies what was saved to a core that has had no input, and starts to save its changes.
     pub(crate) fn restore(
         self,
-        (driver, now): (&mut Driver, Now),
+        driver: &mut Driver,
+        now: Now,
         mirror: Mirror,
         alarms: &Arc<Alarms>,
     ) -> (DirectiveFile, SaveProgress) {

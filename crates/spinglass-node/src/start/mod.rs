@@ -274,7 +274,7 @@ impl Settings {
             driver.limit_topic_names(clock.now(), limit);
         }
         let (directive_file, directives_saved) = found
-            .map(|(found, mirror)| found.restore((&mut driver, clock.now()), mirror, &alarms))
+            .map(|(found, mirror)| found.restore(&mut driver, clock.now(), mirror, &alarms))
             .unzip();
         if !self.attributes.is_empty() {
             // The agent sets them again once it runs, and reports a refusal then.

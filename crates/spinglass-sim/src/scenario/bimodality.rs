@@ -138,7 +138,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
         watch.previous.push(latest.insert(key, number).unwrap_or(FIRST));
         let crash = rng.below(1_000_000) < (parameters.crash * 1e6) as u64;
         if crash {
-            crash_while_sending((&mut world, topic), sender, number, &mut rng, &mut watch);
+            crash_while_sending(&mut world, topic, sender, number, &mut rng, &mut watch);
             crashes += 1;
             sender = members + (sender - members + 1) % SENDERS;
         } else {
@@ -157,7 +157,8 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
 
 /// Sends a message to a random part of the group and crashes; the sender restarts at once.
 fn crash_while_sending(
-    (world, topic): (&mut World, TopicId),
+    world: &mut World,
+    topic: TopicId,
     sender: usize,
     number: u64,
     rng: &mut Prng,

@@ -265,7 +265,7 @@ impl Run<'_> {
     fn report(&self, taken: &Taken, paid: &[f64], storm: &[Range<u64>]) -> Report {
         let parameters = self.parameters;
         let turns = parameters.caps.len().max(1);
-        let caps = (0..turns).map(|turn| self.of_cap(turn, turns, (taken, paid, storm)));
+        let caps = (0..turns).map(|turn| self.of_cap(turn, turns, taken, paid, storm));
         let caps: Vec<OfCap> = caps.collect();
         let uncapped = caps.iter().filter(|of| of.cap == 0);
         let is_thinned = |of: &&OfCap| of.cap > 0 && of.storm_share < 0.99;
@@ -287,7 +287,9 @@ impl Run<'_> {
         &self,
         turn: usize,
         turns: usize,
-        (taken, paid, storm): (&Taken, &[f64], &[Range<u64>]),
+        taken: &Taken,
+        paid: &[f64],
+        storm: &[Range<u64>],
     ) -> OfCap {
         let own = |member: &usize| member % turns == turn;
         let members: Vec<usize> = (0..self.parameters.members).filter(own).collect();

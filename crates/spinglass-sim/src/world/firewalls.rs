@@ -57,7 +57,7 @@ impl World {
             let member = member_at(to);
             // Behind a firewall, too, the member itself receives at the common port.
             let port = if self.network.doors.contains_key(&member) { PORT } else { to.port() };
-            self.carry(source, (member, port), after, bytes);
+            self.carry(source, member, port, after, bytes);
         }
     }
 }

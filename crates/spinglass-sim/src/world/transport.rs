@@ -28,7 +28,7 @@ impl World {
                     return self.multicast(from, after, &bytes);
                 }
                 for member in 0..self.members.len() {
-                    self.carry((from, PORT), (member, PORT), after, &bytes);
+                    self.carry((from, PORT), member, PORT, after, &bytes);
                 }
             }
         }
@@ -47,7 +47,8 @@ impl World {
     pub(super) fn carry(
         &mut self,
         from: (usize, u16),
-        (to, port): (usize, u16),
+        to: usize,
+        port: u16,
         after: u64,
         bytes: &Arc<[u8]>,
     ) {
@@ -57,13 +58,13 @@ impl World {
         }
         if let Some(topology) = self.network.topology.clone() {
             if let Some(delay) = topology.send(from.0, to, &mut self.rng) {
-                self.arrive(from, (to, port), after + nanos(delay), Arc::clone(bytes));
+                self.arrive(from, to, port, after + nanos(delay), Arc::clone(bytes));
             }
             return;
         }
         let delay = self.network.delay(&mut self.rng);
-        self.arrive(from, (to, port), after + delay, Arc::clone(bytes));
-        self.trouble(from, (to, port), bytes);
+        self.arrive(from, to, port, after + delay, Arc::clone(bytes));
+        self.trouble(from, to, port, bytes);
     }
 
     /// Sends a datagram over each link of the topology once.
@@ -75,23 +76,23 @@ impl World {
             if !self.network.carries(from, member, self.now, &mut self.rng) {
                 continue;
             }
-            self.arrive((from, PORT), (member, PORT), after + nanos(delay), Arc::clone(bytes));
+            self.arrive((from, PORT), member, PORT, after + nanos(delay), Arc::clone(bytes));
         }
     }
 
     /// Duplicates, damages and replays datagrams, as the network's settings say.
-    fn trouble(&mut self, from: (usize, u16), (to, port): (usize, u16), bytes: &Arc<[u8]>) {
+    fn trouble(&mut self, from: (usize, u16), to: usize, port: u16, bytes: &Arc<[u8]>) {
         let delay = |world: &mut Self| world.network.delay(&mut world.rng);
         let Network { duplicate_ppm, corrupt_ppm, replay_ppm, .. } = self.network;
         if duplicate_ppm > 0 && self.rng.chance_ppm(duplicate_ppm) {
             let delay = delay(self);
-            self.arrive(from, (to, port), delay, Arc::clone(bytes));
+            self.arrive(from, to, port, delay, Arc::clone(bytes));
         }
         if corrupt_ppm > 0 && self.rng.chance_ppm(corrupt_ppm) {
             let other = self.captured.draw(&mut self.rng);
             let damaged = damage(bytes, other.as_deref(), &mut self.rng);
             let delay = delay(self);
-            self.arrive(from, (to, port), delay, damaged.into());
+            self.arrive(from, to, port, delay, damaged.into());
         }
         if replay_ppm > 0
             && self.rng.chance_ppm(replay_ppm)
@@ -99,17 +100,11 @@ impl World {
         {
             let anybody = self.rng.index(self.members.len());
             let delay = delay(self);
-            self.arrive(from, (anybody, PORT), delay, old);
+            self.arrive(from, anybody, PORT, delay, old);
         }
     }
 
-    fn arrive(
-        &mut self,
-        from: (usize, u16),
-        (to, port): (usize, u16),
-        delay: u64,
-        bytes: Arc<[u8]>,
-    ) {
+    fn arrive(&mut self, from: (usize, u16), to: usize, port: u16, delay: u64, bytes: Arc<[u8]>) {
         let at = self.now + delay;
         let narrow = |index| u32::try_from(index).unwrap_or(u32::MAX);
         let is_thin = self.network.link_to(to).is_some();
@@ -124,7 +119,7 @@ impl World {
 
     /// Queues a datagram on its receiver's bandwidth-limited link, or drops it if that queue is
     /// full.
-    pub(super) fn enter(&mut self, from: Source, (to, port): (u32, u16), bytes: Arc<[u8]>) {
+    pub(super) fn enter(&mut self, from: Source, to: u32, port: u16, bytes: Arc<[u8]>) {
         let link = self.network.link_to(to as usize);
         match link.map_or(Some(0), |link| link.pass(bytes.len(), self.now)) {
             Some(after) => {

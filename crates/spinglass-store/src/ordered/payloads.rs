@@ -105,7 +105,7 @@ impl Payloads {
             news.push(Input::Lost { sender: member, packets });
         }
         let packets = Packets { from: number, until };
-        let Some(is_new) = self.keep((member, number), bytes, bytes_max) else {
+        let Some(is_new) = self.keep(member, number, bytes, bytes_max) else {
             if is_next {
                 news.push(Input::Lost { sender: member, packets });
             }
@@ -129,7 +129,8 @@ impl Payloads {
     /// it does not fit within `most` bytes.
     fn keep(
         &mut self,
-        (member, number): (MemberIncarnation, u64),
+        member: MemberIncarnation,
+        number: u64,
         bytes: Bytes,
         most: usize,
     ) -> Option<bool> {

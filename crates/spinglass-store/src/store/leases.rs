@@ -261,7 +261,7 @@ impl Store {
             let sent = Instant::now();
             let outcome = match self.while_routed(&backend, backend.propose(&request)).await {
                 Ok(Changed::Held(fence)) => {
-                    let Some(until) = self.first_deadline(&backend, (session, least), sent).await
+                    let Some(until) = self.first_deadline(&backend, session, least, sent).await
                     else {
                         continue;
                     };
@@ -297,7 +297,8 @@ impl Store {
     async fn first_deadline(
         &self,
         backend: &Backend,
-        (session, least): (u64, Lease),
+        session: u64,
+        least: Lease,
         sent: Instant,
     ) -> Option<Instant> {
         let (leases, commit_time) = (&self.0.link.leases, sent.elapsed());

@@ -198,7 +198,7 @@ impl Server {
                 let limit = offered_for(node.shared().timeout_of(caller).await, size);
                 env::timeout(limit, confirmed).await?.ok()?;
             }
-            match execute(&replica, (&pinned, caller), call, ordered_by).await {
+            match execute(&replica, &pinned, caller, call, ordered_by).await {
                 Err(OrderedError::LeftOut) => None,
                 answer => Some(answer.unwrap_or(Answer::Failed)),
             }
@@ -316,7 +316,8 @@ fn offered_for(round_trip: Duration, bytes: usize) -> Duration {
 
 async fn execute(
     replica: &Replica,
-    (pinned, caller): (&Pinned, MemberId),
+    pinned: &Pinned,
+    caller: MemberId,
     call: Call,
     ordered_by: watch::Receiver<Instant>,
 ) -> Result<Answer, OrderedError> {
@@ -349,7 +350,7 @@ async fn execute(
             let copy = |state: &State| (state.history.last(), state.entries.clone());
             let fresh =
                 if after.is_none() { Some(replica.read_current(copy).await?) } else { None };
-            pinned_page(pinned, (caller, snapshot), fresh, (&prefix, after.as_deref()))
+            pinned_page(pinned, (caller, snapshot), fresh, &prefix, after.as_deref())
         }
         Call::Changes { prefix, after } => changes(replica, &prefix, after).await?,
     })
@@ -409,7 +410,8 @@ fn pinned_page(
     pinned: &Pinned,
     id: Id,
     fresh: Option<(Position, Entries)>,
-    (prefix, after): (&str, Option<&str>),
+    prefix: &str,
+    after: Option<&str>,
 ) -> Answer {
     let mut pinned = pinned.lock().unwrap_or_else(PoisonError::into_inner);
     let known = pinned.get(&id).map(|(revision, entries, _)| (*revision, entries.clone()));
@@ -486,13 +488,11 @@ mod tests {
     #[test]
     fn all_pages_of_a_pinned_snapshot_have_the_same_revision() {
         let (pinned, id) = (Pinned::default(), (MemberId::default(), 1));
-        let first =
-            pinned_page(&pinned, id, Some((Position(5), large_state().entries)), ("", None));
+        let first = pinned_page(&pinned, id, Some((Position(5), large_state().entries)), "", None);
         assert!(matches!(first, Answer::Page(Position(5), true, _)));
-        let repeated =
-            pinned_page(&pinned, id, Some((Position(6), Entries::default())), ("", None));
+        let repeated = pinned_page(&pinned, id, Some((Position(6), Entries::default())), "", None);
         assert_eq!(repeated, first);
-        let next = |id| pinned_page(&pinned, id, None, ("", Some("l107")));
+        let next = |id| pinned_page(&pinned, id, None, "", Some("l107"));
         assert!(matches!(next(id), Answer::Page(Position(5), false, _)));
         assert_eq!(next((id.0, 2)), Answer::Compacted);
     }

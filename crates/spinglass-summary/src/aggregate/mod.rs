@@ -195,7 +195,7 @@ impl Aggregate {
             Fold::All => self.decide(false, table, meter),
             Fold::Union { max } => set::union(self, *max, table, meter),
             Fold::Histogram { low, high, buckets } => {
-                set::histogram(self, (*low, *high, *buckets), table, meter)
+                set::histogram(self, *low, *high, *buckets, table, meter)
             }
             Fold::ApproxDistinct => sketch::distinct(self, table, meter)
                 .map(|sketch| Value::Int(sketch.map_or(0, |sketch| sketch.estimate()))),

@@ -139,7 +139,9 @@ fn by_key(left: &Value, right: &Value, is_descending: bool) -> Ordering {
 /// Counts the numbers in each bucket. Numbers out of range count in the first or the last one.
 pub(super) fn histogram(
     aggregate: &Aggregate,
-    (low, high, buckets): (f64, f64, usize),
+    low: f64,
+    high: f64,
+    buckets: usize,
     table: &Table<'_>,
     meter: &mut Meter,
 ) -> Result<Value, EvalError> {

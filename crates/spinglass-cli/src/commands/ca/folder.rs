@@ -127,7 +127,8 @@ pub(crate) fn check_distinct<'a>(paths: impl Iterator<Item = &'a Path>) -> Resul
 /// Writes a certificate and its private key, if that is new. After an error, the former ones still
 /// match: the key, which could not be recovered, is replaced last.
 pub(super) fn write_pair(
-    (path, pem): (&Path, &str),
+    path: &Path,
+    pem: &str,
     key: Option<(&Path, &SigningKey)>,
     force: bool,
 ) -> Result<()> {

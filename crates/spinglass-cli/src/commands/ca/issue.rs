@@ -142,7 +142,7 @@ pub(super) fn init(options: &Init, format: Format) -> Result<Verdict> {
     let root = Authority::root(&domain, SigningKey::generate(), lifetime)?;
     folder.create()?;
     let pem = root.certificate().pem();
-    folder::write_pair((&certificate, &pem), Some((&key, root.key())), options.force)?;
+    folder::write_pair(&certificate, &pem, Some((&key, root.key())), options.force)?;
     let scope = Scope { domain, zone: ZonePath::root() };
     let made = Created::new(scope, root.certificate(), (certificate, Some(key)));
     format.print(&made, |made| {
@@ -193,7 +193,7 @@ pub(super) fn certify_zone(options: &CertifyZone, format: Format) -> Result<Verd
     folder.create()?;
     record(&issuer, &issued);
     let pem = authority.chain_pem(&issued);
-    folder::write_pair((&certificate, &pem), key.as_deref().zip(signing.as_ref()), options.force)?;
+    folder::write_pair(&certificate, &pem, key.as_deref().zip(signing.as_ref()), options.force)?;
     let made = Created::new(scope, &issued, (certificate, key));
     format.print(&made, |made| {
         made.text(&format!(
@@ -262,7 +262,7 @@ pub(super) fn issue(options: &Issue, format: Format) -> Result<Verdict> {
     let issued = authority.issue(&name, &public_key, options.validity.lifetime(MEMBER_DAYS))?;
     record(&issuer, &issued);
     let pem = authority.chain_pem(&issued);
-    folder::write_pair((&certificate, &pem), key.as_deref().zip(signing.as_ref()), options.force)?;
+    folder::write_pair(&certificate, &pem, key.as_deref().zip(signing.as_ref()), options.force)?;
     let made = Created::new(name, &issued, (certificate, key));
     format.print(&made, |made| {
         made.text(&format!(

@@ -218,7 +218,8 @@ impl VerifiedBursts {
     /// invalid.
     pub(in crate::multicast) fn verify_run(
         &mut self,
-        (stream, proof): (StreamId, &RunProof),
+        stream: StreamId,
+        proof: &RunProof,
         key: &PublicKey,
         checks: &mut u64,
         crypto: &mut dyn Crypto,

@@ -60,7 +60,7 @@ fn add(table: &mut Reassembly, port: u16, body: &[u8]) -> Result<Option<Reassemb
     assert_eq!(again, body);
     let source = ([127, 0, 0, 1], port).into();
     let hop = Hop { via: Via::Spread, role: fragment.role, from: MemberId::default(), source };
-    table.add((&hop, &fragment), &mut Pool::default(), 0, &mut Checksum)
+    table.add(&hop, &fragment, &mut Pool::default(), 0, &mut Checksum)
 }
 
 #[test]

@@ -78,7 +78,8 @@ impl Reassembly {
     /// Stores a fragment, and returns the reassembled packet batch if that is now complete.
     pub(in crate::multicast) fn add(
         &mut self,
-        (hop, fragment): (&Hop, &Fragment<'_>),
+        hop: &Hop,
+        fragment: &Fragment<'_>,
         pool: &mut Pool,
         round: u32,
         crypto: &mut dyn Crypto,

@@ -101,7 +101,7 @@ impl Multicast {
         crypto: &mut dyn Crypto,
     ) -> Result<Option<Reassembled>, Reject> {
         let runs = self.runs.get_or_insert_default();
-        let run = runs.reassembly.add((hop, fragment), &mut runs.pool, self.round, crypto);
+        let run = runs.reassembly.add(hop, fragment, &mut runs.pool, self.round, crypto);
         run.map_err(|_| Reject::Malformed)
     }
 
@@ -111,7 +111,7 @@ impl Multicast {
         let id = run.first.stream;
         let Some(key) = self.key_for_run(&id, run.packets.range(), cx) else { return false };
         let checks = &mut cx.stats.signatures_checked;
-        let is_valid = self.bursts.verify_run((id, &run.proof), &key, checks, cx.crypto);
+        let is_valid = self.bursts.verify_run(id, &run.proof, &key, checks, cx.crypto);
         if is_valid {
             self.accept_run(id, hop, run.packets.clone(), cx);
         }
@@ -131,7 +131,7 @@ impl Multicast {
         let leaves: Vec<&[u8]> = packets.clone().map(|packet| packet.leaf).collect();
         let Some(proof) = RunProof::of_packets(packets, &leaves, cx.crypto) else { return false };
         let checks = &mut cx.stats.signatures_checked;
-        if !self.bursts.verify_run((id, &proof), &key, checks, cx.crypto) {
+        if !self.bursts.verify_run(id, &proof, &key, checks, cx.crypto) {
             return false;
         }
         let pool = &mut self.runs.get_or_insert_default().pool;

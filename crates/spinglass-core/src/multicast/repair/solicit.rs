@@ -123,7 +123,7 @@ impl Multicast {
         let is_due =
             |hole: &Hole| hole.asked.is_none_or(|at| at + self.retry_after(hole) <= cx.now);
         let least = stream.holes().values().next().is_some_and(is_due).into();
-        let (due, mut next) = self.due_holes(stream, (capacity, limit.max(least)), cx.now);
+        let (due, mut next) = self.due_holes(stream, capacity, limit.max(least), cx.now);
         let is_recovering = self.is_congested(stream);
         let is_young = |hole: &Hole| {
             let rounds = self.round.saturating_sub(hole.since_round);
@@ -231,7 +231,8 @@ impl Multicast {
     fn due_holes(
         &self,
         stream: &Stream,
-        (capacity, mut limit): (usize, usize),
+        capacity: usize,
+        mut limit: usize,
         now: Instant,
     ) -> (Vec<(u64, Hole)>, Option<Instant>) {
         let is_delayed = stream.upstream.delays(self.round);

@@ -337,7 +337,7 @@ impl Queries {
             let rows = match &report.found {
                 Found::Rows { rows, chains } => {
                     let is_shown = matches!(search.asker, Asker::Own(_));
-                    checked_rows((rows, chains), &search.zone, is_shown, cx)?
+                    checked_rows(rows, chains, &search.zone, is_shown, cx)?
                 }
                 _ => Vec::new(),
             };
@@ -355,9 +355,9 @@ impl Queries {
                 if rows.len() < reported.len() {
                     search.cut();
                 }
-                search.add_rows((rows, chains), (since, now));
+                search.add_rows(rows, chains, since, now);
             }
-            (Found::Hosts(hosts), true) => search.add_hosts(hosts, reach.age_ms, (since, now)),
+            (Found::Hosts(hosts), true) => search.add_hosts(hosts, reach.age_ms, since, now),
             (Found::NoSuchZone(zone), _) if !is_below => {
                 search.failure = Some(Failure::NoSuchZone(zone));
             }
@@ -564,7 +564,8 @@ fn send(to: SocketAddr, message: Message, cx: &mut QueryCx<'_>) {
 /// certified mode, if they are for the local application (`is_shown`), omits rows whose signers are
 /// not certified or authorized, judged by the cached certificate chains and those in the response.
 fn checked_rows(
-    (rows, chains): (&[(u64, Vec<u8>)], &[Chain]),
+    rows: &[(u64, Vec<u8>)],
+    chains: &[Chain],
     zone: &ZonePath,
     is_shown: bool,
     cx: &mut QueryCx<'_>,

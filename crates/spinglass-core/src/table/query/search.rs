@@ -156,7 +156,8 @@ impl Search {
         &mut self,
         hosts: Vec<(Value, Row)>,
         age_ms: u64,
-        (since, now): (Instant, Instant),
+        since: Instant,
+        now: Instant,
     ) {
         if hosts.is_empty() {
             return;
@@ -170,8 +171,10 @@ impl Search {
     /// Stores a zone's verified rows and their certificate chains as the query's result.
     pub(super) fn add_rows(
         &mut self,
-        (rows, chains): (Vec<AgedRow>, Vec<Chain>),
-        (since, now): (Instant, Instant),
+        rows: Vec<AgedRow>,
+        chains: Vec<Chain>,
+        since: Instant,
+        now: Instant,
     ) {
         self.chains = chains;
         let aged = |AgedRow { row, age_ms }| AgedRow {

@@ -21,7 +21,7 @@ pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
                 let clock = desk.run().clock;
                 let mut best = 0;
                 for at in 1..context.len() {
-                    if is_better(context, (at, best), wanted, &clock) {
+                    if is_better(context, at, best, wanted, &clock) {
                         best = at;
                     }
                 }
@@ -36,7 +36,8 @@ pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
 /// wins.
 fn is_better(
     context: &Context<'_>,
-    (at, best): (usize, usize),
+    at: usize,
+    best: usize,
     wanted: Ordering,
     clock: &Clock,
 ) -> bool {

@@ -79,7 +79,7 @@ impl Forwarding {
                     if shown == token(&self.secret, source) =>
                 {
                     let content = datagram.bytes.get(length..).unwrap_or_default();
-                    self.forward((source, target), content, (routes, traffic), now);
+                    self.forward(source, target, content, routes, traffic, now);
                     return false;
                 }
                 Envelope::Delivery { sender } if routes.advertised(source).is_some() => {
@@ -96,9 +96,11 @@ impl Forwarding {
 
     fn forward(
         &mut self,
-        (source, target): (SocketAddr, SocketAddr),
+        source: SocketAddr,
+        target: SocketAddr,
         content: &[u8],
-        (routes, traffic): (&Routes, &mut Ledger),
+        routes: &Routes,
+        traffic: &mut Ledger,
         now: Instant,
     ) {
         let Some(hop) = routes.link(target) else { return self.want(target) };

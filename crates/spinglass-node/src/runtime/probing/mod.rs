@@ -194,7 +194,7 @@ impl Prober {
         while let Some(signal) = driver.node_mut().poll_signal() {
             signals.extend(self.on_signal(signal, driver.node(), host, at, &mut out));
         }
-        let finding = self.search(driver.node_mut(), host, (&signals, is_tick), at, &mut out);
+        let finding = self.search(driver.node_mut(), host, &signals, is_tick, at, &mut out);
         if let Some(finding) = finding {
             self.publish(finding, driver, now);
         }
@@ -282,12 +282,7 @@ impl Prober {
                 self.reach.filtering.on_knocked(nonce);
             }
             Message::SizeAck { nonce, bytes } => {
-                self.black_holes.on_ack(
-                    advertised,
-                    (nonce, bytes),
-                    || describe(&signal, node),
-                    now,
-                );
+                self.black_holes.on_ack(advertised, nonce, bytes, || describe(&signal, node), now);
             }
             _ if !self.may_answer() => (),
             Message::Challenge { .. } => return Some((signal, message)),
@@ -334,7 +329,8 @@ impl Prober {
         &mut self,
         node: &mut CoreNode,
         host: &mut RuntimeHost,
-        (signals, is_tick): (&[(Signal, Message)], bool),
+        signals: &[(Signal, Message)],
+        is_tick: bool,
         now: Instant,
         out: &mut Vec<Outgoing>,
     ) -> Option<Finding> {

@@ -194,7 +194,8 @@ impl BlackHoles {
     pub(super) fn on_ack(
         &mut self,
         from: SocketAddr,
-        (nonce, bytes): (u64, u32),
+        nonce: u64,
+        bytes: u32,
         describe: impl FnOnce() -> String,
         now: Instant,
     ) {
@@ -279,7 +280,7 @@ mod tests {
                 };
                 sent += bytes;
                 if carries(bytes) {
-                    holes.on_ack(to, (nonce, bytes), String::new, now);
+                    holes.on_ack(to, nonce, bytes, String::new, now);
                 }
             }
         }

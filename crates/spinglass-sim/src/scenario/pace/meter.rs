@@ -60,7 +60,7 @@ impl Observer for Meter {
                 let slot = ((now - self.start) / SLOT_NANOS) as usize;
                 stream.got.resize(stream.got.len().max(slot + 1), 0);
                 stream.got[slot] += message.payload.len() as u64;
-                receiver.deliver(now, (sender, index), stream.sent[index as usize]);
+                receiver.deliver(now, sender, index, stream.sent[index as usize]);
             }
             Event::Gap(gap) => receiver.gaps += gap.packets,
             _ => (),
@@ -69,7 +69,7 @@ impl Observer for Meter {
 }
 
 impl Receiver {
-    fn deliver(&mut self, now: u64, (sender, index): (usize, u64), sent: u64) {
+    fn deliver(&mut self, now: u64, sender: usize, index: u64, sent: u64) {
         self.count += 1;
         self.late += u64::from(now - sent > LATE_NANOS);
         self.pause(now);

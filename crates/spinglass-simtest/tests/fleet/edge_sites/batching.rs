@@ -11,7 +11,7 @@ const MESSAGES: usize = 4_000;
 
 #[test]
 fn small_publishes_are_batched_into_few_wakeups() {
-    simulate(Gateway::Routed, (0, 1), async |machines, _| {
+    simulate(Gateway::Routed, 0, 1, async |machines, _| {
         let received = machines[1].receive(MESSAGES);
         sleep(S).await;
         let publish = async |node: &Node| {

@@ -47,7 +47,7 @@ async fn ask_once(centre: &[Machine], tills: usize) {
 #[test]
 fn branches_behind_address_filters_answer_the_first_request_of_every_machine_in_the_centre() {
     for gateway in BY_ADDRESS {
-        simulate(gateway, (6, 1), async |machines, _| {
+        simulate(gateway, 6, 1, async |machines, _| {
             let (centre, branches) = machines.split_at(CENTRE);
             ask_all(centre, branches).await;
             assert_eq!(edge_sites(&centre[0]).await, branches.len());
@@ -58,7 +58,7 @@ fn branches_behind_address_filters_answer_the_first_request_of_every_machine_in_
 #[test]
 fn branches_behind_address_filters_answer_a_centre_that_has_no_stranger() {
     for gateway in BY_ADDRESS {
-        simulate(gateway, (12, 1), async |machines, _| {
+        simulate(gateway, 12, 1, async |machines, _| {
             // A zone's row names three contacts, so the branches know all that stay.
             for machine in &machines[3..CENTRE] {
                 machine.run(async |node| node.leave(S).await).await.unwrap().unwrap();
@@ -78,7 +78,7 @@ fn branches_behind_address_filters_answer_a_centre_that_has_no_stranger() {
 #[test]
 fn a_branch_behind_an_address_filter_keeps_its_forwarders_through_later_tests() {
     for gateway in BY_ADDRESS {
-        simulate(gateway, (1, 1), async |machines, _| {
+        simulate(gateway, 1, 1, async |machines, _| {
             for _ in 0..70 {
                 assert_eq!(edge_sites(&machines[0]).await, 1);
                 sleep(10 * S).await;
@@ -90,7 +90,7 @@ fn a_branch_behind_an_address_filter_keeps_its_forwarders_through_later_tests() 
 #[test]
 fn a_restarted_branch_is_not_misled_by_the_hosts_that_its_router_still_admits() {
     for gateway in BY_ADDRESS {
-        simulate(gateway, (1, 1), async |machines, _| {
+        simulate(gateway, 1, 1, async |machines, _| {
             let (centre, branch) = (&machines[..CENTRE], &machines[CENTRE]);
             serve_till(branch, 0);
             sleep(5 * S).await;
@@ -105,7 +105,7 @@ fn a_restarted_branch_is_not_misled_by_the_hosts_that_its_router_still_admits() 
 #[test]
 fn a_branch_that_knows_the_whole_centre_finds_its_filter_when_the_centre_grows() {
     for gateway in BY_ADDRESS {
-        simulate(gateway, (1, 1), async |machines, _| {
+        simulate(gateway, 1, 1, async |machines, _| {
             for machine in &machines[2..CENTRE] {
                 machine.run(async |node| node.leave(S).await).await.unwrap().unwrap();
             }
@@ -124,7 +124,7 @@ fn a_branch_that_knows_the_whole_centre_finds_its_filter_when_the_centre_grows()
 
 #[test]
 fn a_branch_behind_a_nat_that_admits_everybody_gives_up_its_forwarders() {
-    simulate(Gateway::OpenNat, (1, 1), async |machines, _| {
+    simulate(Gateway::OpenNat, 1, 1, async |machines, _| {
         sleep(900 * S).await;
         assert_eq!(edge_sites(&machines[0]).await, 0);
     });

@@ -14,7 +14,7 @@ pub(super) fn alarmed(machines: &[Machine]) -> usize {
 
 #[test]
 fn a_lost_site_raises_an_alarm_until_it_returns_or_is_removed() {
-    simulate(Gateway::Nat, (1, 2), async |machines, state| {
+    simulate(Gateway::Nat, 1, 2, async |machines, state| {
         let centre = &machines[..CENTRE];
         for is_cut_off in [true, false, true] {
             state.borrow_mut().cut_off = (CENTRE..CENTRE + 2).filter(|_| is_cut_off).collect();
@@ -45,7 +45,7 @@ async fn forget(machine: &Machine) {
 
 #[test]
 fn restarted_agents_learn_of_a_lost_site_and_can_remove_it() {
-    simulate(Gateway::Nat, (2, 1), async |machines, state| {
+    simulate(Gateway::Nat, 2, 1, async |machines, state| {
         state.borrow_mut().cut_off.insert(CENTRE);
         sleep(100 * S).await;
         // In the end only the other site has seen the loss, and then nobody.
@@ -66,7 +66,7 @@ fn restarted_agents_learn_of_a_lost_site_and_can_remove_it() {
 #[test]
 fn an_agent_that_restarts_while_a_site_is_suspected_learns_of_its_loss() {
     for delay in [2, 6, 10, 14] {
-        simulate(Gateway::Nat, (1, 1), async move |machines, state| {
+        simulate(Gateway::Nat, 1, 1, async move |machines, state| {
             state.borrow_mut().cut_off.insert(CENTRE);
             sleep(delay * S).await;
             let restarted = [machines[4].restart(4, 1).await];
@@ -78,7 +78,7 @@ fn an_agent_that_restarts_while_a_site_is_suspected_learns_of_its_loss() {
 
 #[test]
 fn an_agent_that_has_missed_a_removal_does_not_bring_the_lost_site_back() {
-    simulate(Gateway::Routed, (1, 1), async |machines, state| {
+    simulate(Gateway::Routed, 1, 1, async |machines, state| {
         state.borrow_mut().cut_off.insert(CENTRE);
         sleep(30 * S).await;
         state.borrow_mut().cut_off.insert(5);
@@ -104,7 +104,7 @@ fn an_agent_that_has_missed_a_removal_does_not_bring_the_lost_site_back() {
 
 #[test]
 fn a_restarted_agent_learns_of_more_lost_sites_than_one_answer_holds() {
-    simulate(Gateway::Routed, (50, 1), async |machines, state| {
+    simulate(Gateway::Routed, 50, 1, async |machines, state| {
         state.borrow_mut().cut_off = (CENTRE..machines.len()).collect();
         sleep(60 * S).await;
         let restarted = machines[4].restart(4, 1).await;
@@ -116,7 +116,7 @@ fn a_restarted_agent_learns_of_more_lost_sites_than_one_answer_holds() {
 
 #[test]
 fn a_site_that_sends_but_receives_nothing_is_lost() {
-    simulate(Gateway::Routed, (1, 1), async |machines, state| {
+    simulate(Gateway::Routed, 1, 1, async |machines, state| {
         state.borrow_mut().deaf = Some(CENTRE);
         sleep(50 * S).await;
         for _ in 0..6 {
@@ -131,7 +131,7 @@ fn a_site_that_sends_but_receives_nothing_is_lost() {
 
 #[test]
 fn every_agent_learns_of_each_of_many_sites_that_are_lost_at_once() {
-    simulate(Gateway::Nat, (20, 1), async |machines, state| {
+    simulate(Gateway::Nat, 20, 1, async |machines, state| {
         let (alive, lost) = machines.split_at(CENTRE + 8);
         state.borrow_mut().cut_off = (alive.len()..machines.len()).collect();
         sleep(30 * S).await;
@@ -144,7 +144,7 @@ fn every_agent_learns_of_each_of_many_sites_that_are_lost_at_once() {
 
 #[test]
 fn a_site_that_leaves_raises_no_alarm() {
-    simulate(Gateway::Nat, (1, 2), async |machines, _| {
+    simulate(Gateway::Nat, 1, 2, async |machines, _| {
         for machine in &machines[CENTRE..] {
             machine.run(async |node| node.leave(S).await).await.unwrap().unwrap();
             sleep(S / 100).await;

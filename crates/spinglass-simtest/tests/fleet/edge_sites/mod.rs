@@ -155,7 +155,8 @@ fn within<T: 'static>(
 /// Runs a test in a fleet that has had time to form. `sites` counts those besides the centre.
 fn simulate(
     gateway: Gateway,
-    (sites, site_size): (usize, usize),
+    sites: usize,
+    site_size: usize,
     test: impl AsyncFnOnce(&[Machine], &RefCell<State>) + Clone + 'static,
 ) {
     let _log = spinglass_testbed::chosen_seeds().is_some_and(|it| it.count() == 1).then(log::start);

@@ -13,7 +13,7 @@ use crate::gateway::Gateway;
 #[test]
 fn a_lost_site_of_any_size_is_reported_within_30_seconds() {
     for size in [1, 6, 16] {
-        simulate(Gateway::Routed, (1, size), async |machines, state| {
+        simulate(Gateway::Routed, 1, size, async |machines, state| {
             state.borrow_mut().cut_off = (CENTRE..machines.len()).collect();
             let since = time();
             while alarmed(&machines[..CENTRE]) < CENTRE {
@@ -27,7 +27,7 @@ fn a_lost_site_of_any_size_is_reported_within_30_seconds() {
 
 #[test]
 fn a_change_reaches_every_one_of_many_quiet_sites_within_two_rounds() {
-    simulate(Gateway::Routed, (20, 1), async |machines, _| {
+    simulate(Gateway::Routed, 20, 1, async |machines, _| {
         let install = async |node: &Node| {
             node.table()
                 .install(&ZonePath::root(), "top", "SELECT MAX(level) AS level FROM zone")
@@ -58,7 +58,7 @@ fn a_change_reaches_every_one_of_many_quiet_sites_within_two_rounds() {
 #[test]
 fn a_single_message_that_an_outage_of_any_length_takes_arrives_soon_after_it() {
     for size in [1, 4] {
-        simulate(Gateway::Routed, (1, size), async |machines, state| {
+        simulate(Gateway::Routed, 1, size, async |machines, state| {
             for outage in [5, 300, 1_000, 1_700, 3_000, 7_000, 15_000].map(Duration::from_millis) {
                 let received = machines.last().unwrap().receive(1);
                 sleep(10 * S).await;
@@ -80,7 +80,7 @@ fn the_idle_traffic_of_many_branches_stays_within_its_budget() {
     for (gateway, sites, budget) in
         [(Gateway::Nat, 1, 650), (Gateway::Routed, 20, 1_500), (Gateway::Nat, 20, 2_900)]
     {
-        simulate(gateway, (sites, 1), async move |_, state| {
+        simulate(gateway, sites, 1, async move |_, state| {
             sleep(60 * S).await;
             state.borrow_mut().site_bytes = 0;
             sleep(60 * S).await;
@@ -94,7 +94,7 @@ fn the_idle_traffic_of_many_branches_stays_within_its_budget() {
 /// On their own, 15 agents would each send a probe every second.
 #[test]
 fn the_agents_at_rest_share_the_search_for_a_lost_site() {
-    simulate(Gateway::Routed, (10, 1), async |_, state| {
+    simulate(Gateway::Routed, 10, 1, async |_, state| {
         state.borrow_mut().cut_off.insert(CENTRE);
         sleep(90 * S).await;
         state.borrow_mut().calls_to_lost = 0;
@@ -109,7 +109,7 @@ fn the_agents_at_rest_share_the_search_for_a_lost_site() {
 fn a_lost_site_adds_little_to_the_traffic_of_the_others() {
     const SITES: usize = 4;
     for gateway in [Gateway::Routed, Gateway::Nat] {
-        simulate(gateway, (SITES, 1), async |_, state| {
+        simulate(gateway, SITES, 1, async |_, state| {
             let rate = async |sites: usize| {
                 sleep(120 * S).await;
                 state.borrow_mut().site_bytes = 0;

@@ -62,7 +62,7 @@ async fn delays(
 #[test]
 fn a_branch_gets_the_messages_of_every_machine_in_the_centre() {
     for gateway in ALL {
-        simulate(gateway, (1, 2), async |machines, _| {
+        simulate(gateway, 1, 2, async |machines, _| {
             let delays = delays(machines.split_at(CENTRE), 20, async {}).await;
             assert!(delays.last() < Some(&S));
         });
@@ -73,7 +73,7 @@ fn a_branch_gets_the_messages_of_every_machine_in_the_centre() {
 fn two_branches_exchange_messages_requests_and_query_results() {
     for gateway in ALL {
         // The last machine of a site of four does not represent it.
-        simulate(gateway, (2, 4), async |machines, _| {
+        simulate(gateway, 2, 4, async |machines, _| {
             let (asker, worker) = (CENTRE + 3, CENTRE + 7);
             serve_echo(&machines[worker]);
             let pair = (&machines[asker..=asker], &machines[worker..=worker]);
@@ -92,7 +92,7 @@ fn two_branches_exchange_messages_requests_and_query_results() {
 #[test]
 fn a_new_port_costs_no_message_no_lock_and_at_most_five_seconds() {
     for gateway in NATS {
-        simulate(gateway, (2, 1), async |machines, state| {
+        simulate(gateway, 2, 1, async |machines, state| {
             let store = |role| StoreOptions::default().agent().role(role);
             for (index, machine) in machines[..3].iter().enumerate() {
                 drop(machine.run(async move |node| {
@@ -123,7 +123,7 @@ fn a_new_port_costs_no_message_no_lock_and_at_most_five_seconds() {
 
 #[test]
 fn branches_keep_exchanging_messages_when_both_their_forwarders_fail() {
-    simulate(Gateway::SymmetricNat, (2, 1), async |machines, _| {
+    simulate(Gateway::SymmetricNat, 2, 1, async |machines, _| {
         let fail = async {
             for seed in &machines[..2] {
                 sleep(10 * S).await;
@@ -137,7 +137,7 @@ fn branches_keep_exchanging_messages_when_both_their_forwarders_fail() {
 
 #[test]
 fn a_hundred_edge_sites_get_a_light_topic_within_two_round_trips() {
-    simulate(Gateway::SymmetricNat, (100, 1), async |machines, _| {
+    simulate(Gateway::SymmetricNat, 100, 1, async |machines, _| {
         let delays = delays((&machines[5..CENTRE], &machines[CENTRE..]), 50, async {}).await;
         assert!(delays[delays.len() * 99 / 100] <= 2 * ROUND_TRIP);
         let signed = async |node: &Node| {
@@ -155,7 +155,7 @@ fn a_hundred_edge_sites_get_a_light_topic_within_two_round_trips() {
 
 #[test]
 fn no_site_of_a_star_forwards_for_another() {
-    simulate(Gateway::Star, (12, 1), async |machines, _| {
+    simulate(Gateway::Star, 12, 1, async |machines, _| {
         let delays = delays((&machines[5..CENTRE], &machines[CENTRE..]), 50, async {}).await;
         assert!(delays.last() <= Some(&ROUND_TRIP), "each message crosses one link");
         for machine in &machines[CENTRE..] {
@@ -167,7 +167,7 @@ fn no_site_of_a_star_forwards_for_another() {
 
 #[test]
 fn a_sites_row_follows_its_new_port_within_seconds() {
-    simulate(Gateway::Nat, (1, 1), async |machines, state| {
+    simulate(Gateway::Nat, 1, 1, async |machines, state| {
         let before = machines[CENTRE].node.local_addr();
         state.borrow_mut().gateways.restart();
         sleep(14 * S).await;
@@ -181,7 +181,7 @@ fn a_sites_row_follows_its_new_port_within_seconds() {
 #[test]
 fn requests_keep_succeeding_after_a_new_port_and_no_site_counts_as_lost() {
     for gateway in NATS {
-        simulate(gateway, (2, 1), async |machines, state| {
+        simulate(gateway, 2, 1, async |machines, state| {
             serve_echo(&machines[CENTRE]);
             sleep(10 * S).await;
             state.borrow_mut().gateways.restart();
@@ -201,7 +201,7 @@ fn requests_keep_succeeding_after_a_new_port_and_no_site_counts_as_lost() {
 
 #[test]
 fn members_of_a_routed_network_name_no_forwarders() {
-    simulate(Gateway::Routed, (2, 2), async |machines, _| {
+    simulate(Gateway::Routed, 2, 2, async |machines, _| {
         for machine in machines {
             let path = machine.run(async |node| node.table().rows().await).await.unwrap().unwrap();
             let mut rows = path.iter().flat_map(|(_, rows)| rows);

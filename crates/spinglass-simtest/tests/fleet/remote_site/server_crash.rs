@@ -28,7 +28,8 @@ fn start_server(machine: usize) {
 /// Runs `client` at the remote site in several simulations, each of which cuts off one store
 /// server. Other traffic adds `delay` to the link from 3 s before that.
 fn with_each_crash<T: 'static>(
-    (round_trip, delay): (Duration, Duration),
+    round_trip: Duration,
+    delay: Duration,
     client: impl AsyncFn(&Store) -> T + Copy + 'static,
 ) -> Vec<T> {
     let run = |(seed, crashed)| {
@@ -53,7 +54,7 @@ fn with_each_crash<T: 'static>(
 
 #[test]
 fn a_remote_client_keeps_its_lock_when_a_server_crashes_while_its_uplink_is_congested() {
-    let are_kept = with_each_crash((80 * MS, S), async |store| {
+    let are_kept = with_each_crash(80 * MS, S, async |store| {
         let lock = store.lock("lock", false, None).await.unwrap();
         let Locked::Held(guard) = lock else { panic!("the lock is free") };
         timeout(CRASH + 20 * S - time(), guard.lost()).await.is_none()
@@ -63,7 +64,7 @@ fn a_remote_client_keeps_its_lock_when_a_server_crashes_while_its_uplink_is_cong
 
 #[test]
 fn a_write_to_a_lost_server_fails_early_and_the_next_one_succeeds() {
-    let times = with_each_crash((600 * MS, Duration::ZERO), async |store| {
+    let times = with_each_crash(600 * MS, Duration::ZERO, async |store| {
         store.set("other", "before", None).await.unwrap();
         sleep(CRASH - time()).await;
         if store.set("other", "after", None).await.is_err() {

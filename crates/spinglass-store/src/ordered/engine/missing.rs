@@ -126,7 +126,8 @@ impl Engine {
         &mut self,
         now: Duration,
         from: MemberIncarnation,
-        (sender, packets): (MemberIncarnation, Packets),
+        sender: MemberIncarnation,
+        packets: Packets,
         result: Result<Bytes, CallError>,
     ) {
         // It counts as open while its payloads are taken, so that none is asked for again.

@@ -478,9 +478,9 @@ impl Engine {
     ) {
         match *request {
             ControlMessage::Lacks(sender, packets) => {
-                self.on_fetched_payloads(now, *to, (sender, packets), result);
+                self.on_fetched_payloads(now, *to, sender, packets, result);
             }
-            ControlMessage::Wants(root) => self.on_fetched_snapshot(now, (*to, root), result),
+            ControlMessage::Wants(root) => self.on_fetched_snapshot(now, *to, root, result),
             _ => (),
         }
         self.process_outputs(now);

@@ -43,7 +43,8 @@ impl Engine {
     pub(super) fn on_fetched_snapshot(
         &mut self,
         now: Duration,
-        (from, root): (MemberIncarnation, [u8; 16]),
+        from: MemberIncarnation,
+        root: [u8; 16],
         result: Result<Bytes, CallError>,
     ) {
         let is_it = |it: &mut Wanted| (self.provider, it.state.root) == (from, root);

@@ -52,7 +52,8 @@ impl connection::Network for View {
 pub(super) async fn drive(
     network: Network,
     host: usize,
-    (shared, clock): (Arc<Shared>, Clock),
+    shared: Arc<Shared>,
+    clock: Clock,
     mut datagrams: mpsc::UnboundedReceiver<Datagram>,
 ) {
     let mut layer = ConnectionLayer::new(&shared.connections, &shared.signer);

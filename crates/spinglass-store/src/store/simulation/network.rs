@@ -283,7 +283,7 @@ impl Network {
         let datagrams = (!state.is_mixed || chance(50)).then_some(sender);
         state.hosts.push(Entry { runs_store: true, datagrams, ..Entry::new(host) });
         let number = state.hosts.len() - 1;
-        let driver = datagrams::drive(self.clone(), number, (Arc::clone(&shared), clock), receiver);
+        let driver = datagrams::drive(self.clone(), number, Arc::clone(&shared), clock, receiver);
         process.enter(|| {
             simulated::spawn(driver);
             simulated::spawn(self.clone().serve(number, shared));

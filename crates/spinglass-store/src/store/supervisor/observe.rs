@@ -130,7 +130,7 @@ impl Supervisor {
         let (addresses, round_trip) = self.node.shared().inspect(look_up).await.unwrap_or_default();
         member.observed = running.replica.gate.observed().clone();
         let now = Instant::now();
-        member.update_profiles((own, presumed), &self.facts.peers, addresses, now);
+        member.update_profiles(own, presumed, &self.facts.peers, addresses, now);
         let members = member.status.view.members.iter().copied();
         let extending = members.filter(|id| member.profiles.reported(*id).is_some()).collect();
         replica.lease_terms.send_replace(LeaseTerms { round_trip, extending });

@@ -111,7 +111,8 @@ impl Facts {
 impl Member {
     pub(super) fn update_profiles(
         &mut self,
-        (own, presumed): (Agent, Traits),
+        own: Agent,
+        presumed: Traits,
         peers: &Peers,
         addresses: Vec<(MemberId, SocketAddr)>,
         now: Instant,

@@ -268,7 +268,7 @@ impl Server {
                     self.send(id, attempt, Body::Ended(Outcome::Busy), cx.now);
                 }
                 Body::Job(work, timeout_ms) => {
-                    let answer = self.admit((id, attempt), work, timeout_ms, cx);
+                    let answer = self.admit(id, attempt, work, timeout_ms, cx);
                     self.send(id, attempt, answer, cx.now);
                 }
                 Body::Cancel => self.cancel(id, attempt),
@@ -317,7 +317,8 @@ impl Server {
 
     fn admit(
         &mut self,
-        (connection, attempt): (ConnectionId, u64),
+        connection: ConnectionId,
+        attempt: u64,
         work: Work,
         timeout_ms: u64,
         cx: &Cx<'_>,
