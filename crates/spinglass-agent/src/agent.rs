@@ -10,6 +10,7 @@ use crate::attributes::UserAttributes;
 use crate::bans::GuardSlot;
 use crate::budget::Budget;
 use crate::history::Recorder;
+use crate::kv::WriteWindow;
 use crate::retained::Retained;
 use crate::services::Registry;
 use crate::{Error, ErrorKind, Result};
@@ -28,6 +29,7 @@ pub struct Agent {
     broker: Option<Broker>,
     history: Recorder,
     budget: Budget,
+    pub(crate) writes: WriteWindow,
     pub(crate) user_attributes: UserAttributes,
     pub(crate) guard: GuardSlot,
     pub(crate) guard_file: Option<Arc<Path>>,
@@ -52,6 +54,7 @@ impl Agent {
             broker: None,
             history,
             budget: Budget::default(),
+            writes: WriteWindow::default(),
             user_attributes,
             guard,
             guard_file: None,

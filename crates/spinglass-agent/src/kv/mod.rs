@@ -2,6 +2,7 @@
 //! says why the store is unavailable and whether a write may still take effect.
 
 mod feed;
+mod window;
 
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use crate::types::{LockInfo, describe_locks};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 pub use self::feed::{Feed, Start, Update, UpdateKind, batches};
+pub(crate) use self::window::WriteWindow;
 
 /// How long a call to the store may take.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
@@ -76,6 +78,8 @@ impl Agent {
     pub async fn change_keys(&self, caller: &Caller, changes: Vec<KeyChange>) -> Result<Position> {
         caller.authorize(Permission::Write)?;
         let store = self.store()?;
+        let bytes = changes.iter().filter_map(|it| it.value.as_ref()).map(Bytes::len).sum();
+        let _permit = self.writes.enter(store, bytes).await?;
         write(store, store.change(changes)).await
     }
 
@@ -94,6 +98,7 @@ impl Agent {
     ) -> Result<Position> {
         caller.authorize(Permission::Write)?;
         let store = self.store()?;
+        let _permit = self.writes.enter(store, value.len()).await?;
         if ttl.is_none() {
             return write(store, store.set(key, value, expected)).await;
         }

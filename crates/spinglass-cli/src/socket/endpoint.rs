@@ -140,10 +140,11 @@ fn is_socket(found: &fs::Metadata) -> bool {
 
 async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> {
     let line = serde_json::to_string(&Envelope { request, error_codes: true })? + "\n";
-    let written = stream.get_mut().write_all(line.as_bytes()).await;
+    // The agent may refuse a long request before it has read all, so its answer still counts.
+    let _refused = stream.get_mut().write_all(line.as_bytes()).await;
     let mut answer = String::new();
     let read = stream.take(LINE_BYTES_MAX).read_line(&mut answer).await;
-    if written.and(read).is_err() || answer.is_empty() {
+    if read.is_err() || answer.is_empty() {
         bail!(NoAnswer::new("the agent closed the connection: it is stopping, or has crashed"));
     }
     Answer::parse(answer.as_bytes()).context("the agent's response is invalid: check its version")

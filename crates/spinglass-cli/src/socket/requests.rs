@@ -75,6 +75,7 @@ pub(crate) struct JobInfo {
     /// The time until the deadline of the request or the attempt, if there is one.
     pub(crate) time_left: Option<Duration>,
     pub(crate) headers: Map<String, Json>,
+    /// This must come last, since the agent writes it in parts.
     pub(crate) payload: Hex,
 }
 

@@ -39,3 +39,8 @@ fn readers_of_journals_stay_within_the_budget() {
 fn unfinished_messages_and_unread_values_stay_within_the_budget() {
     run_crowds(&["unfinished_web_socket_messages", "unfinished_messages", "unread_values"]);
 }
+
+#[test]
+fn large_writes_values_and_jobs_stay_within_the_budget() {
+    run_crowds(&["concurrent_large_writes", "unread_key_watches", "a_long_job_for_many_groups"]);
+}

@@ -262,6 +262,36 @@ def unread_values(agent):
     assert answers == {b"entries", OVER_BUDGET}
 
 
+def concurrent_large_writes(agent):
+    agent.run("kv", "set", "large", "small at first")
+    put = head("/v1/kv/large", "PUT", "Content-Length: 1000000\r\n") + bytes(999_999)
+    clients = [agent.connect("http", put) for _ in range(200)]
+    for client in clients:
+        client.sendall(b"x")
+    assert b"200 OK" in {read_until(it, b"200 OK", b"16 MiB of writes") for it in clients}
+
+
+def unread_key_watches(agent):
+    agent.run("kv", "set", "large", given=b"\xff" * 1_000_000)
+    watch = b'{"request":"watch_from","prefix":"large"}\n'
+    answers = {read_until(agent.connect("socket", watch), b"ffff", OVER_BUDGET) for _ in range(130)}
+    assert answers == {b"ffff", OVER_BUDGET}
+
+
+def a_long_job_for_many_groups(agent):
+    workers = []
+    for group in range(12):
+        offer = {"request": "serve", "topic": "scans", "queue": f"g{group}", "concurrency": 1}
+        workers.append(agent.connect("socket", json.dumps(offer).encode() + b"\n"))
+        read_until(workers[-1], b"begun")
+    payload = bytes(range(250)) * 64_000
+    agent.run("send", "--whole", "scans", given=payload)
+    for worker in workers:
+        wait(lambda worker=worker: worker.recv(1, socket.MSG_PEEK))
+    for worker in workers:
+        assert json.loads(worker.makefile("rb").readline())["job"]["payload"] == payload.hex()
+
+
 _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
 resource.setrlimit(resource.RLIMIT_NOFILE, (min(files, 65_536), files))
 for name in sys.argv[2:]:

@@ -12,7 +12,6 @@ use axum::http::header;
 use axum::middleware::Next;
 use axum::response::Response;
 use hyper::body::Frame;
-use serde_json::json;
 use spinglass_agent::budget::{Budget, Charge, SMALL_BYTES};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::PollSemaphore;
@@ -88,11 +87,9 @@ impl HttpBody for Metered {
         };
         let bytes = match self.budget.charge_buffer(bytes.len()) {
             Ok(charge) => Bytes::from_owner(Unsent { bytes, _charge: charge, _place: place }),
-            // The client has not seen this frame's id, so it gets the frame when it resumes.
             Err(refusal) if self.is_event_stream => {
                 self.body = Body::empty();
-                let detail = json!({ "detail": refusal.to_string() }).to_string();
-                SseEvent::of_kind("error", &detail).into_frame()
+                SseEvent::refusal(refusal).into_frame()
             }
             Err(refusal) => return Poll::Ready(Some(Err(axum::Error::new(refusal)))),
         };

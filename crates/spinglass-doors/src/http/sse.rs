@@ -11,6 +11,8 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use futures_util::stream::{self, Stream};
 use futures_util::{FutureExt as _, StreamExt as _};
+use serde_json::json;
+use spinglass_agent::budget::OverBudget;
 use tokio::time::timeout;
 
 use crate::listener::UNSENT_BYTES_MAX;
@@ -52,6 +54,12 @@ impl SseEvent {
     /// Creates a server-sent event with the named event type `kind`.
     pub(super) fn of_kind(kind: &'static str, data: &str) -> Self {
         Self(format!("event: {kind}\n{}", Self::message(data).0))
+    }
+
+    /// The last event of a stream whose next one does not fit into the budget. The client has not
+    /// seen that one's id, so it gets it when it resumes.
+    pub(super) fn refusal(refusal: OverBudget) -> Self {
+        Self::of_kind("error", &json!({ "detail": refusal.to_string() }).to_string())
     }
 
     /// Creates a server-sent event block without data. Clients dispatch no event for it, but

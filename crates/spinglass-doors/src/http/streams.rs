@@ -13,6 +13,7 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use spinglass::{Event, Filter, JournalStart, Subscription, Table, Wanted};
 use spinglass_agent::bookmark::{Bookmark, now_ms};
+use spinglass_agent::budget::{Budget, check_room_to_encode};
 use spinglass_agent::events::{self, MemberEvent};
 use spinglass_agent::history::EventStream;
 use spinglass_agent::journals::{Replay, within_limit};
@@ -229,6 +230,7 @@ impl TopicReader {
 struct TopicStream {
     reader: TopicReader,
     is_json: bool,
+    budget: Budget,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -257,11 +259,19 @@ pub(super) async fn topic(
         // A client that is cut off before its first message continues from here.
         Some(SseEvent::empty().with_id(&reader.id())),
     ];
-    let state = TopicStream { reader, is_json, _permit: permit };
-    let frames = stream::unfold(state, async |mut state| {
+    let state =
+        TopicStream { reader, is_json, budget: api.agent.budget().clone(), _permit: permit };
+    let frames = stream::unfold(Some(state), async |state| {
+        let mut state = state?;
         let event = state.reader.next().await?;
-        Some((stream::iter(state.frames(&event).into_iter().flatten()), state))
+        if let Event::Message(message) = &event
+            && let Err(refusal) = check_room_to_encode(&state.budget, &message.payload)
+        {
+            return Some(([Some(SseEvent::refusal(refusal)), None], None));
+        }
+        Some((state.frames(&event), Some(state)))
     });
+    let frames = frames.map(|it| stream::iter(it.into_iter().flatten()));
     Ok(sse::answer(stream::iter(first.into_iter().flatten()).chain(frames.flatten())))
 }
 

@@ -25,7 +25,7 @@ use hyper_util::rt::TokioIo;
 use serde_json::json;
 use spinglass::Event;
 use spinglass_agent::ErrorKind;
-use spinglass_agent::budget::{Budget, OverBudget, SMALL_BYTES};
+use spinglass_agent::budget::{Budget, OverBudget, SMALL_BYTES, check_room_to_encode};
 use spinglass_agent::topics::{self, Publisher};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{MissedTickBehavior, interval, timeout};
@@ -239,7 +239,14 @@ where
     loop {
         let frame = tokio::select! {
             event = events.next() => match event {
-                Some(event) => form.encode(event),
+                Some(update) => {
+                    if let Update::Message { message, .. } = &update
+                        && let Err(refusal) = check_room_to_encode(&shared.budget, &message.payload)
+                    {
+                        return Some(Closing(CloseCode::Again, refusal.to_string()));
+                    }
+                    form.encode(update)
+                }
                 None => return Some(Closing(CloseCode::Away, "the agent leaves".into())),
             },
             _ = pings.tick() => Message::Ping(Bytes::new()),

@@ -17,6 +17,7 @@ use pgwire::messages::{PgWireBackendMessage as Reply, PgWireFrontendMessage as M
 use pgwire::tokio::server::{MaybeTls, PgWireMessageServerCodec};
 use rusqlite::types::Value as Cell;
 use spinglass_agent::budget::SMALL_BYTES;
+use spinglass_agent::budget::check_room_to_encode;
 use tokio_util::codec::Framed;
 
 use super::bounded::Bounded;
@@ -228,9 +229,14 @@ impl Conversation {
         let mut charge = self.session.budget().account();
         let message = match notice {
             Notice::Message { topic, payload } => {
-                let (topic, text) = (topic.replace('\0', ""), listen::text(&payload));
-                match charge.resize_buffer(payload.len() + text.len()) {
-                    Ok(()) => {
+                let topic = topic.replace('\0', "");
+                let text = check_room_to_encode(self.session.budget(), &payload).and_then(|()| {
+                    let text = listen::text(&payload);
+                    // The connection's buffer gets a copy.
+                    charge.resize_buffer(2 * text.len()).map(|()| text)
+                });
+                match text {
+                    Ok(text) => {
                         let pid = self.session.pid();
                         Reply::NotificationResponse(NotificationResponse::new(pid, topic, text))
                     }

@@ -66,20 +66,31 @@ async fn wait_for_room(budget: &Budget, bytes: usize) -> Result<Charge> {
     }
 }
 
-/// Writes an answer, or the budget's refusal in its place.
+/// Writes an answer, or else the budget's refusal, after which the connection must end.
 pub(super) async fn write_answer(
     output: &mut (impl AsyncWrite + Unpin),
     answer: Answer,
     budget: &Budget,
 ) -> Result<()> {
-    let mut line = serde_json::to_string(&answer)? + "\n";
+    let mut line = serde_json::to_vec(&answer)?;
     drop(answer);
-    line.shrink_to_fit();
-    match budget.charge_buffer(line.len()) {
-        Ok(_charge) => Ok(output.write_all(line.as_bytes()).await?),
+    line.push(b'\n');
+    write_lines(output, line, budget).await
+}
+
+/// Like [`write_answer`], for answers that are encoded already.
+pub(super) async fn write_lines(
+    output: &mut (impl AsyncWrite + Unpin),
+    mut lines: Vec<u8>,
+    budget: &Budget,
+) -> Result<()> {
+    lines.shrink_to_fit();
+    match budget.charge_buffer(lines.len()) {
+        Ok(_charge) => Ok(output.write_all(&lines).await?),
         Err(refusal) => {
-            drop(line);
-            write_line(output, &Answer::Error(refusal.to_string())).await
+            drop(lines);
+            write_line(output, &Answer::Error(refusal.to_string())).await?;
+            Err(refusal.into())
         }
     }
 }

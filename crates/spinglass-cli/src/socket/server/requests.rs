@@ -7,10 +7,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use anyhow::{Context as _, Result};
 use spinglass::Draft;
 use spinglass::rpc::{Job, Worker};
-use spinglass_agent::budget::Budget;
+use spinglass_agent::budget::{Budget, SMALL_BYTES};
 use spinglass_agent::json::row_to_json;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
-use tokio::io::{AsyncReadExt as _, BufReader, ReadHalf, WriteHalf, split};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader, ReadHalf, WriteHalf, split};
 use tokio::net::UnixStream;
 use tokio::sync::Notify;
 
@@ -144,10 +144,11 @@ impl Running {
                 again: job.again,
                 time_left: job.time_left(),
                 headers: row_to_json(&job.headers),
-                payload: Hex::of(&job.payload),
+                payload: Hex::of(&[]),
             };
+            let payload = job.payload.clone();
             self.jobs().insert(ticket, job);
-            write_line(&mut out, &Answer::Job(info)).await?;
+            write_job(&mut out, info, &payload).await?;
         }
         write_line(&mut out, &Answer::Done).await
     }
@@ -178,6 +179,22 @@ impl Running {
             self.has_ended.notify_one();
         }
     }
+}
+
+/// Writes a job's line, and encodes its payload into it part by part. A whole line for each worker
+/// would take several times the memory of the jobs.
+async fn write_job(out: &mut WriteHalf<Client>, info: JobInfo, payload: &[u8]) -> Result<()> {
+    const AFTER_PAYLOAD: &str = "\"}}";
+    let line = serde_json::to_string(&Answer::Job(info))?;
+    let head = line.strip_suffix(AFTER_PAYLOAD).context("a job does not end with its payload")?;
+    let mut unwritten = head.to_owned();
+    for part in payload.chunks(SMALL_BYTES / 2) {
+        if unwritten.len() >= SMALL_BYTES {
+            out.write_all(std::mem::take(&mut unwritten).as_bytes()).await?;
+        }
+        unwritten += &const_hex::encode(part);
+    }
+    Ok(out.write_all((unwritten + AFTER_PAYLOAD + "\n").as_bytes()).await?)
 }
 
 impl Drop for Running {

@@ -15,11 +15,12 @@ use spinglass_agent::internal::keepers;
 use spinglass_agent::kv::{self, Feed, Start};
 use spinglass_agent::types::EntryInfo;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
+use super::charged::{write_answer, write_lines};
 use super::streams::{self, Streams, reply};
 use super::{items, journal, lock, ordered, requests};
 use crate::socket::protocol::{
@@ -164,7 +165,7 @@ async fn send_snapshot(
     };
     let mut batches = pin!(batches);
     while let Some(batch) = batches.next().await {
-        reply(&mut client, &Answer::Entries(batch)).await?;
+        write_answer(&mut client, Answer::Entries(batch), agent.budget()).await?;
     }
     reply(&mut client, &Answer::Revision(revision)).await
 }
@@ -200,7 +201,7 @@ async fn watch(agent: &Agent, request: &WatchRequest, mut client: Client) -> Res
         serde_json::to_writer(&mut lines, &Answer::Update(update))?;
         lines.push(b'\n');
         if is_last || lines.len() >= WRITE_BYTES {
-            client.write_all(&std::mem::take(&mut lines)).await?;
+            write_lines(&mut client, std::mem::take(&mut lines), agent.budget()).await?;
         }
     }
     Ok(())
