@@ -86,7 +86,7 @@ pub(crate) fn run_beside(name: &str, mut command: Command) -> Result<Finished> {
     let success = times::wait(&mut child)?.success();
     let _others_wait = (io::stdout().lock(), io::stderr().lock());
     println!("xtask: {name}: its output follows");
-    for line in stdout.iter() {
+    for line in &stdout {
         println!("    {line}");
     }
     Ok(Finished { stdout, stderr: Vec::new(), success })

@@ -168,7 +168,7 @@ fn lost_services((services, failed): (&[ServiceInfo], &[FailedMachineInfo])) -> 
             lost.entry(service.name).or_default().insert(name.clone());
         }
     }
-    for it in services.iter() {
+    for it in services {
         lost.remove(&it.name);
     }
     let reason = |(name, machines): (String, BTreeSet<String>)| {

@@ -193,7 +193,7 @@ fn files_and_long_summary_functions_are_fetched_across_regions_as_objects() {
     assert!(install.status.success(), "{install:?}");
     second.wait_for("/", "load", "5");
     assert!(second.text(&["summary", "list"]).contains("load (/, 1h 59m left)"));
-    for file in [file, copy].iter() {
+    for file in &[file, copy] {
         drop(std::fs::remove_file(file));
     }
 }

@@ -254,7 +254,7 @@ fn sighup_during_start_up_reloads_the_settings_afterwards() {
         String::from_utf8_lossy(&observe(query.output().unwrap()).stdout).contains("new")
     });
     agent.terminate();
-    for path in [path, log].iter() {
+    for path in &[path, log] {
         std::fs::remove_file(path).unwrap();
     }
 }
@@ -317,7 +317,7 @@ fn the_http_api_serves_the_agents_state() {
     wait_for("both have met", || {
         second.get("/readyz", "127.0.0.1").0 == 200 && first.text(&["members"]).contains("usa")
     });
-    for agent in [&first, &second].iter() {
+    for agent in &[&first, &second] {
         agent.wait_for("/", "nmembers", "2");
     }
     assert_eq!(second.json("/readyz")["status"], "ready");

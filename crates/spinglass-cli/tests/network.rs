@@ -29,7 +29,7 @@ fn agents_on_two_machines_find_each_other_without_seeds() {
         Agent::start(join.arg("--group-key").arg(&key).arg("--socket").arg(&socket))
             .removing(socket)
     });
-    for agent in agents.iter() {
+    for agent in &agents {
         agent.wait_for("/", "nmembers", "2");
     }
     drop(agents);

@@ -261,7 +261,7 @@ impl Group {
         while self.now < end {
             self.step();
         }
-        for (driver, _) in self.nodes.iter() {
+        for (driver, _) in &self.nodes {
             driver.node().check_invariants();
         }
     }

@@ -450,7 +450,7 @@ mod tests {
         assert_eq!(GroupKeys::load(&group).unwrap().get(Epoch(0)), keys.get(Epoch(0)));
         fs::set_permissions(&group, fs::Permissions::from_mode(0o644)).unwrap();
         assert!(matches!(GroupKeys::load(&group), Err(KeyError::Exposed { mode: 0o644, .. })));
-        for path in [path, group].iter() {
+        for path in &[path, group] {
             fs::remove_file(path).unwrap();
         }
     }

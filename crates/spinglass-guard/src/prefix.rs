@@ -184,7 +184,7 @@ pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
     for at in 0..readings.len() {
         let reading = readings[at];
         let time = leading_time(reading.message);
-        let timestamp = reading.timestamp.or(time.map(|it| it.timestamp));
+        let timestamp = reading.timestamp.or_else(|| Some(time?.timestamp));
         let rest = &reading.message[time.map_or(0, |it| it.whole.len())..];
         for message in [rest, after(&LEVEL, rest)] {
             if message.len() < reading.message.len() {

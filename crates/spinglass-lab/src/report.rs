@@ -318,7 +318,7 @@ impl Report {
         }
         if !self.notes.is_empty() {
             text.push('\n');
-            for note in self.notes.iter() {
+            for note in &self.notes {
                 text.push_str(&format!("- {note}\n"));
             }
         }

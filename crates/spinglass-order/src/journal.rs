@@ -267,7 +267,7 @@ impl Journal {
         let before = slice.before.index;
         self.write(&Note::Entries(slice), None, out);
         self.held = self.held.min(before);
-        for (_, index) in self.pending.iter_mut() {
+        for (_, index) in &mut self.pending {
             *index = before.min(*index);
         }
     }

@@ -174,7 +174,7 @@ mod tests {
 
     fn log(terms: &[u64], committed: u64) -> Log {
         let mut log = Log::default();
-        for term in terms.iter() {
+        for term in terms {
             log.push(entry(*term));
         }
         log.commit(Index(committed));

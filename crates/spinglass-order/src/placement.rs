@@ -284,7 +284,7 @@ mod tests {
     }
 
     fn with(change: fn(&mut Profile), mut member: Eligible) -> Eligible {
-        for profile in member.profile.iter_mut() {
+        if let Some(profile) = &mut member.profile {
             change(profile);
         }
         member

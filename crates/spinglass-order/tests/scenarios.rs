@@ -539,7 +539,7 @@ fn many_waiting_members_slow_down_their_join_requests() {
     };
     let mut all: Vec<_> =
         (0..100).map(|it| Member::new(id(it), Settings::lan(), it as u64)).collect();
-    for it in all.iter_mut() {
+    for it in &mut all {
         it.handle(Duration::ZERO, Input::Join(Join::default())).unwrap();
     }
     let mut asked = [0; 100];

@@ -66,10 +66,10 @@ impl Group {
     }
 
     fn round_trip(&mut self, from: usize, others: &[usize]) {
-        for other in others.iter() {
+        for other in others {
             self.deliver(from, *other);
         }
-        for other in others.iter() {
+        for other in others {
             self.deliver(*other, from);
         }
     }

@@ -81,7 +81,7 @@ pub(crate) fn open(
         let mut borrowed = default_bind(&seeds).filter(|_| bind.is_none());
         if role == VotingRole::Client {
             // A client needs other members. As their seed it would start a fleet without them.
-            for address in borrowed.iter_mut() {
+            if let Some(address) = &mut borrowed {
                 address.set_port(0);
             }
         }

@@ -61,7 +61,7 @@ impl Worker {
 
     fn drain(&self) -> Result<()> {
         self.control.with(|worker| {
-            for it in worker.upgrade().iter() {
+            if let Some(it) = &worker.upgrade() {
                 locked(it).close();
             }
         })

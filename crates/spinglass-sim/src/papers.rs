@@ -119,7 +119,7 @@ impl Authority {
     pub(crate) fn revoke(&self, hashes: &[Hash]) -> Vec<u8> {
         let mut list = Vec::new();
         list.put_u64(self.number);
-        for hash in hashes.iter() {
+        for hash in hashes {
             list.put(&hash.0);
         }
         list.put_u64(mix(self.secret, &list));

@@ -42,7 +42,7 @@ fn messages_cross_a_chain_of_lossy_radio_links_intact_and_in_order() {
         let config = Config { spread, frame_bytes, carries: seed % 2 == 0, ..Config::default() };
         let mut swarm = convoy(5, &config, 0.1, seed);
         let sent: Vec<String> = (0..20).map(|it| it.to_string().repeat(it * it * 3)).collect();
-        for text in sent.iter() {
+        for text in &sent {
             send(&mut swarm, "t", text.as_bytes());
         }
         send(&mut swarm, "other", b"x");

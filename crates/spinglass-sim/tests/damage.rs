@@ -47,7 +47,7 @@ fn run(seed: u64, broken: &[(usize, Way)]) -> Run {
         world.subscribe(member, topic, Start::Live);
     }
     world.run(Duration::from_secs(5), &mut Blind);
-    for (member, way) in broken.iter() {
+    for (member, way) in broken {
         world.corrupt(*member, [*way]);
     }
     let is_whole = |member: &usize| !broken.iter().any(|(it, _)| it == member);

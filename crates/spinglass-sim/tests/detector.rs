@@ -45,7 +45,7 @@ fn all_agents_remove_crashed_agents_within_15_seconds() {
     for seed in sweep(0..3, 0..20) {
         let mut world = region(64, seed, Network { loss_ppm: 50_000, ..Network::default() });
         let dead = [7, 19, 40];
-        for agent in dead.iter() {
+        for agent in &dead {
             world.crash(*agent);
         }
         run(&mut world, 15);

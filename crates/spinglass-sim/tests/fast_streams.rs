@@ -116,7 +116,7 @@ fn assert_steady(subscribers: usize, count: usize, disturb: fn(&mut World, usize
         let mut members = group.healthy(&[]);
         members.sort_by_key(|member| group.world.stats(*member).packets_forwarded);
         let disturbed = members.split_off(members.len() - count);
-        for member in disturbed.iter() {
+        for member in &disturbed {
             disturb(&mut group.world, *member);
         }
         let [first, later] = [group.publish(&disturbed), group.publish(&disturbed)];

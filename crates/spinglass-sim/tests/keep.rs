@@ -93,7 +93,7 @@ fn a_subscriber_gets_messages_sent_before_its_subscription_has_propagated() {
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
         // One next to the sender, the others in other regions, near and far.
         let takers = [SENDER - 1, 1, 9, 10, 30];
-        for member in takers.iter() {
+        for member in &takers {
             fleet.subscribe(*member, Start::Live);
         }
         fleet.send(1, 40);
@@ -151,31 +151,31 @@ fn a_late_subscriber_gets_retained_messages_only_on_request() {
         fleet.run(120);
         // In a region that takes the topic already, in one that does not, and in the sender's.
         let (late, live) = ([10, 33, SENDER - 1], [11, 34]);
-        for member in late.iter() {
+        for member in &late {
             fleet.subscribe(*member, Start::Buffered);
         }
-        for member in live.iter() {
+        for member in &live {
             fleet.subscribe(*member, Start::Live);
         }
         fleet.run(30);
         let last: Vec<u32> = (280..300).collect();
         let what = format!("seed {seed}, {bytes} bytes");
-        for it in late.iter() {
+        for it in &late {
             assert_eq!(fleet.got.numbers[*it], last, "{it}, {what}");
         }
-        for it in late.iter() {
+        for it in &late {
             assert_eq!(fleet.got.kept[*it], last, "{it}, {what}");
         }
-        for it in live.iter() {
+        for it in &live {
             assert_eq!(fleet.got.numbers[*it], [0; 0], "{it}, {what}");
         }
         fleet.send(50, bytes);
         fleet.run(10);
         let whole: Vec<u32> = (280..350).collect();
-        for it in late.iter() {
+        for it in &late {
             assert_eq!(fleet.got.numbers[*it], whole, "{it}, {what}");
         }
-        for it in live.iter() {
+        for it in &live {
             assert_eq!(fleet.got.numbers[*it], whole[20..], "{it}, {what}");
         }
         assert_eq!(fleet.got.gaps, [0; MEMBERS], "{what}");
@@ -190,14 +190,14 @@ fn retained_messages_are_delivered_again_on_a_repeated_request() {
         let loss_ppm = if seed % 2 == 0 { 100_000 } else { 0 };
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
         let takers = [9, 10, 12, SENDER - 1];
-        for member in takers.iter() {
+        for member in &takers {
             fleet.subscribe(*member, Start::Live);
         }
         fleet.run(5);
         fleet.world.keep(SENDER, fleet.topic, Keep::Last(20));
         fleet.send(100, bytes);
         fleet.run(120);
-        for member in takers.iter() {
+        for member in &takers {
             fleet.subscribe(*member, Start::Buffered);
         }
         fleet.run(30);
@@ -304,7 +304,7 @@ fn a_subscriber_that_was_briefly_cut_off_as_a_stream_ended_gets_its_last_message
     for seed in sweep(0..3, 0..10) {
         let mut fleet = Fleet::new(Config::lan(), 200_000, seed);
         let deaf = 17;
-        for member in [deaf, 30].iter() {
+        for member in &[deaf, 30] {
             fleet.subscribe(*member, Start::Live);
         }
         fleet.run(10);
@@ -326,7 +326,7 @@ impl Fleet {
     fn retaining_topics(&mut self, count: usize) -> Vec<TopicId> {
         let name = |at| self.world.name_topic(SENDER, &format!("many/{at}"));
         let topics: Vec<_> = (0..count).map(name).collect();
-        for topic in topics.iter() {
+        for topic in &topics {
             self.world.keep(SENDER, *topic, Keep::Last(1));
         }
         topics

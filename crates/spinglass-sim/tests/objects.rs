@@ -72,7 +72,7 @@ fn run_until_held(
 ) {
     for _ in 0..60 {
         if agents.iter().all(|agent| has(world, *agent, name, bytes)) {
-            for agent in agents.iter() {
+            for agent in agents {
                 world.node(*agent).unwrap().check_invariants();
             }
             return;
@@ -180,7 +180,7 @@ fn an_object_fetch_succeeds_despite_a_dead_source() {
         world.fetch_object(1, name, &mut Blind).unwrap();
         run_until_held(&mut world, &[1], &name, &bytes, &mut Blind);
         let late = [2, 3, 12];
-        for agent in late.iter() {
+        for agent in &late {
             world.fetch_object(*agent, name, &mut Blind).unwrap();
         }
         world.run(Duration::from_millis(700), &mut Blind);
@@ -213,7 +213,7 @@ fn forged_object_pieces_are_rejected_and_the_fetch_still_completes() {
         assert_eq!(world.put_object(4, "doc", bytes.clone()), Ok(name));
         let honest = [0, 1, 3];
         run(&mut world, 20, &mut Blind);
-        for agent in honest.iter() {
+        for agent in &honest {
             world.fetch_object(*agent, name, &mut Blind).unwrap();
         }
         run_until_held(&mut world, &honest, &name, &bytes, &mut Blind);

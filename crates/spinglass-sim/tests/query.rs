@@ -174,7 +174,7 @@ fn answers_report_unreachable_agents_and_contain_no_invented_rows() {
                 *agent != asker && (agent % 5 < rng.index(3) || (25..30).contains(agent))
             })
             .collect();
-        for agent in dead.iter() {
+        for agent in &dead {
             world.crash(*agent);
         }
         let cut = rng.index(3);

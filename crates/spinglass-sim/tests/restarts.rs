@@ -146,10 +146,10 @@ struct GapStarts(Vec<u64>);
 
 impl Observer for GapStarts {
     fn event(&mut self, _: Instant, member: usize, _incarnation: u64, event: &Event) {
-        if let Event::Gap(gap) = event {
-            if member == MEMBERS - 1 {
-                self.0.push(gap.from.0);
-            }
+        if let Event::Gap(gap) = event
+            && member == MEMBERS - 1
+        {
+            self.0.push(gap.from.0);
         }
     }
 }

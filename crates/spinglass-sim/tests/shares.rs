@@ -207,7 +207,7 @@ fn next_in_turn(seed: u64) {
     let mut group = Group::new(Dissemination::Trees, 0, seed);
     let topics: Vec<TopicId> =
         (0..30).map(|at| group.world.topic(&format!("readings/{at}"))).collect();
-    for topic in topics.iter() {
+    for topic in &topics {
         group.world.subscribe(1, *topic, Start::Live);
     }
     group.world.run(Duration::from_secs(2), &mut group.got);
@@ -294,7 +294,7 @@ impl Few {
         let members = setup.members;
         let mut world = World::new(setup, Network { loss_ppm, ..Network::default() });
         let topic = world.topic("readings");
-        for member in takers.iter() {
+        for member in takers {
             world.subscribe(*member, topic, Start::Live);
         }
         let mut got = Got { numbers: vec![Vec::new(); members], lost: 0 };

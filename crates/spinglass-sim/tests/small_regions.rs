@@ -55,7 +55,7 @@ fn longest(of: usize, count: usize, loss_ppm: u32, dead: &[usize]) -> u64 {
     let seconds = sweep(0..3, 0..5).map(|seed| {
         let mut world = regions(of, count, seed, loss_ppm);
         assert_eq!(counted(&world), (world.len(), world.len()), "regions of {of}, seed {seed}");
-        for agent in dead.iter() {
+        for agent in dead {
             world.crash(*agent);
         }
         let left = world.len() - dead.len();

@@ -72,14 +72,14 @@ fn crashed_zone_representatives_are_replaced_and_member_counts_stay_correct() {
     rounds(&mut world, 60);
     // Two of each region's three representatives, and in one region all three.
     let dead: Vec<usize> = (0..45).filter(|agent| agent % 5 < 2 || *agent == 22).collect();
-    for agent in dead.iter() {
+    for agent in &dead {
         world.crash(*agent);
     }
     rounds(&mut world, 120);
     for agent in (0..45).filter(|agent| !dead.contains(agent)) {
         assert_eq!(count(&world, agent), 26, "agent {agent}");
     }
-    for agent in dead.iter() {
+    for agent in &dead {
         world.restart(*agent);
     }
     rounds(&mut world, 90);

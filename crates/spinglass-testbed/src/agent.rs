@@ -130,7 +130,7 @@ struct Files(Vec<PathBuf>);
 
 impl Drop for Files {
     fn drop(&mut self) {
-        for file in self.0.iter() {
+        for file in &self.0 {
             drop(fs::remove_file(file));
         }
     }

@@ -64,7 +64,7 @@ impl Link {
         });
         carry(Arc::clone(&near), Arc::clone(&far), Arc::clone(&link.shape), 1);
         carry(far, near, Arc::clone(&link.shape), 2);
-        for interface in link.ends.iter() {
+        for interface in &link.ends {
             interface.set_up();
         }
         link

@@ -141,7 +141,7 @@ impl Interface {
 
     #[track_caller]
     pub(crate) fn set_up(&self) {
-        for words in self.setup.iter() {
+        for words in &self.setup {
             self.namespace.ip(words);
         }
         self.namespace.ip(&format!("link set {} up", self.name));

@@ -46,7 +46,7 @@ async fn requests_carry_json_headers_and_large_payloads_under_loss() {
     assert_eq!(patiently(nobody.into_future()).await, Err(RpcError::NoResponders));
     echo(&nodes[1], "price/+").await;
     once_served(&nodes[0], "price/IBM").await.unwrap();
-    for node in nodes.iter() {
+    for node in &nodes {
         node.drop_packets(0.05, 1).unwrap();
     }
     for (node, bytes) in [(&nodes[0], 1 << 20), (&nodes[1], MESSAGE_BYTES_MAX)] {

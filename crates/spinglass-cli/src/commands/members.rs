@@ -98,7 +98,7 @@ pub(crate) async fn members(options: &Members, format: Format) -> Result<Verdict
 fn mixed_versions(machines: &[Machine]) -> Option<String> {
     let mut versions = BTreeMap::<&str, Vec<&str>>::new();
     for Machine { name, version, .. } in machines {
-        for version in version.iter() {
+        if let Some(version) = version {
             versions.entry(version).or_default().push(name);
         }
     }

@@ -12,7 +12,7 @@ use super::{Scene, failure, set, status, stdout};
 fn contents(agent: &Agent) -> Vec<Value> {
     let mut entries: Vec<Value> =
         serde_json::from_str(&stdout(agent.ask(&["kv", "list", "--json"]))).unwrap();
-    for entry in entries.iter_mut() {
+    for entry in &mut entries {
         entry["revision"] = Value::Null;
     }
     entries

@@ -18,7 +18,7 @@ fn writes_whose_clients_disconnect_without_a_quorum_take_no_effect() {
     }
     let (scene, http) = (Scene::new("gone"), Http::new());
     let [agent, others @ ..] = &scene.fleet(&http.options());
-    for other in others.iter() {
+    for other in others {
         other.process.signal(Signal::STOP);
     }
     wait_for("no quorum", || status(agent)["availability"] == "no_quorum");
@@ -38,7 +38,7 @@ fn writes_whose_clients_disconnect_without_a_quorum_take_no_effect() {
     }
     drop(put);
 
-    for other in others.iter() {
+    for other in others {
         other.process.signal(Signal::CONT);
     }
     set(agent, "later", "v");

@@ -125,7 +125,7 @@ fn an_http_key_watch_resumed_from_any_event_id_skips_no_change() {
     // The next store has the same revisions for other changes.
     drop(agent);
     let agent = scene.agent(0, &http.options());
-    for key in ["b/1", "b/2", "b/3", "b/4", "b/5"].iter() {
+    for key in &["b/1", "b/2", "b/3", "b/4", "b/5"] {
         drop(set(&agent, key, "v"));
     }
     assert_eq!(http.events("prefix=b/", id, "b/5")[..2], ["reset #0", "set b/1"]);

@@ -62,10 +62,10 @@ impl Scene {
         let first = self.agent(0, &[&["--store-expect", "3"], first].concat());
         let [second, third] = [1, 2].map(|it| self.agent(it, &["--seeds", &first.address]));
         let agents = [first, second, third];
-        for agent in agents.iter() {
+        for agent in &agents {
             agent.wait_for("/", "nmembers", "3");
         }
-        for agent in agents.iter() {
+        for agent in &agents {
             drop(set(agent, "ready", "yes"));
         }
         wait_for("three keepers", || agents.iter().all(|it| status(it)["keepers"] == 3));

@@ -79,7 +79,7 @@ fn keepers_are_listed_by_name_everywhere_and_through_a_crash_a_restart_and_quoru
 
     // The restarted agent has only its own disk for the names.
     let names = format!("{one}/state.names");
-    for it in [leader, other].iter() {
+    for it in &[leader, other] {
         scene.wait_for_text(&names, &format!("kv{it}"));
     }
     (servers[one], servers[other]) = (None, None);

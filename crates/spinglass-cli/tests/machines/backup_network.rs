@@ -38,7 +38,7 @@ fn a_fleet_moves_to_its_backup_network_and_back() {
     for (ports, network) in
         [("master br0", "10.88."), ("nomaster", "10.89."), ("master br0", "10.88.")]
     {
-        for at in machines.iter() {
+        for at in &machines {
             switch.ip(&format!("link set p{at} {ports}"));
         }
         wait_for(&format!("all meet on {network}"), || {

@@ -247,11 +247,11 @@ impl Chaos<'_> {
     fn split(&self, indices: &[usize], time: Duration) {
         let machines: Vec<usize> = indices.iter().map(|it| self.agents[*it].machine).collect();
         eprintln!("    machines {machines:?} are cut off for {time:?}");
-        for machine in machines.iter() {
+        for machine in &machines {
             plug(self.fleet, *machine, 1);
         }
         sleep(time);
-        for machine in machines.iter() {
+        for machine in &machines {
             plug(self.fleet, *machine, 0);
         }
         // A later step could hide what the agents make of a long cut.

@@ -126,7 +126,7 @@ fn shape(place: &str, json: &Json, found: &mut BTreeSet<String>) {
             return;
         }
         Json::Array(items) => {
-            for item in items.iter() {
+            for item in items {
                 shape(&format!("{place}[]"), item, found);
             }
             "list"

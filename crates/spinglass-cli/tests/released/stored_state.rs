@@ -219,7 +219,7 @@ fn store_files_left_by_an_earlier_release_after_a_power_loss_keep_all_keys() {
 fn open_fleet(release: &str) {
     let stored = Stored::restore(release, "fleet", "power");
     let agents = stored.start();
-    for agent in agents.iter() {
+    for agent in &agents {
         stored.assert_keys(agent);
     }
     stored.assert_undamaged();

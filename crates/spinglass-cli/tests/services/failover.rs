@@ -390,7 +390,7 @@ fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
     let Some(fleet) = Fleet::new("replaced", 5) else { return };
     let _teardown = Teardown(&fleet, 5);
     let small = [VICTIM, 4];
-    for machine in small.iter() {
+    for machine in &small {
         plug(&fleet, *machine, 1);
     }
     // The others have no handler: while there are two stores, each would grant its lock.
@@ -406,7 +406,7 @@ fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
     declare_all(&fleet, &small);
     start_handler(&fleet);
     let before = Journal::read(&fleet);
-    for machine in small.iter() {
+    for machine in &small {
         plug(&fleet, *machine, 0);
     }
     wait_for("the small store gives way", || fleet.says(4, "kv get store") == "large\n");

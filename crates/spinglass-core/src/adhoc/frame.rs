@@ -153,7 +153,7 @@ impl Record {
         out.put(&self.incarnation);
         out.put_u8(self.topic.len() as u8);
         out.put(self.topic.as_bytes());
-        for member in self.bridged.iter() {
+        if let Some(member) = &self.bridged {
             out.put(&member.0);
         }
     }
@@ -274,7 +274,7 @@ impl<'a> Frame<'a> {
             }
             Self::Hello(distance, neighbours) => {
                 out.put_u8(*distance);
-                for tag in neighbours.iter() {
+                for tag in neighbours {
                     out.put_u32(*tag);
                 }
                 2

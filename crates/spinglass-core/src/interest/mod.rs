@@ -140,7 +140,7 @@ impl Interest {
         }
         let head = |kind| {
             let mut bytes = alloc::vec![kind, ceiling.0, patterns.len() as u8];
-            for entry in patterns.iter() {
+            for entry in &patterns {
                 put_entry(entry, &mut bytes);
             }
             bytes
@@ -148,7 +148,7 @@ impl Interest {
         let fits = |bytes: &Vec<u8>| Value::bytes(bytes).encoded_bytes() <= capacity.min(BYTES_MAX);
         if let Topics::Some(topics) = &topics {
             let mut bytes = head(LIST);
-            for entry in topics.iter() {
+            for entry in topics {
                 put_entry(entry, &mut bytes);
             }
             if fits(&bytes) {

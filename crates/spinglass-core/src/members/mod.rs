@@ -439,7 +439,7 @@ impl Members {
 
     /// Marks a topic's name as no longer used by the application, so that it may be evicted.
     pub(crate) fn release_text(&mut self, topic: TopicId) {
-        for texts in self.texts.iter_mut() {
+        if let Some(texts) = &mut self.texts {
             texts.release(topic.plain());
         }
     }
@@ -447,7 +447,7 @@ impl Members {
     /// Lets a topic's cached name be evicted and drops its cached subscribers, after its last
     /// stream or its subscription has ended.
     pub(crate) fn on_topic_unused(&mut self, topic: TopicId) {
-        for texts in self.texts.iter_mut() {
+        if let Some(texts) = &mut self.texts {
             texts.on_unused(topic);
         }
         self.view.forget_topic(topic);
@@ -455,7 +455,7 @@ impl Members {
 
     /// Evicts the oldest unused topic names beyond the cache's limit.
     pub(crate) fn trim_texts(&mut self, is_used: impl Fn(TopicId) -> bool) {
-        for texts in self.texts.iter_mut() {
+        if let Some(texts) = &mut self.texts {
             texts.trim(&is_used);
         }
     }
@@ -488,7 +488,7 @@ impl Members {
     }
 
     pub(crate) fn check_invariants(&self, config: &MembersConfig) {
-        for texts in self.texts.iter() {
+        if let Some(texts) = &self.texts {
             texts.check_invariants();
         }
         self.directory.check_invariants(config.records_max);

@@ -447,8 +447,8 @@ mod tests {
                 assert!(
                     matches!(heap.subtrees(1, |_| 1)[..], [(_, all)] if all == members as u32 - 1)
                 );
-                for member in 0..members {
-                    copies[member] += heap.below(member).count();
+                for (member, count) in copies.iter_mut().enumerate() {
+                    *count += heap.below(member).count();
                 }
             }
             assert!(copies.iter().all(|count| *count <= 2), "{copies:?}");

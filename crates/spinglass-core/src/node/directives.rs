@@ -290,7 +290,7 @@ impl Node {
     }
 
     pub(super) fn note_directives_changed(&mut self) {
-        for directives in self.directives.iter_mut() {
+        if let Some(directives) = &mut self.directives {
             directives.revision += 1;
         }
     }
@@ -503,7 +503,7 @@ impl Node {
         let (is_wanting, behind) = (directives.epochs.is_wanting(), directives.behind.take());
         if has_moved || directives.next_rotation.is_none() {
             let next = self.draw_rotation(now);
-            for directives in self.directives.iter_mut() {
+            if let Some(directives) = &mut self.directives {
                 directives.next_rotation = next;
             }
         }
@@ -531,7 +531,7 @@ impl Node {
         let due = self.directives.as_ref().and_then(|directives| directives.next_rotation);
         if due.is_some_and(|due| due <= now.monotonic) {
             let next = self.draw_rotation(now.monotonic);
-            for directives in self.directives.iter_mut() {
+            if let Some(directives) = &mut self.directives {
                 directives.next_rotation = next;
             }
             // A member without the right leaves it to others.
@@ -544,7 +544,7 @@ impl Node {
     /// Starts to fetch the body of a new directive, first from the member that has sent the row.
     fn fetch_body(&mut self, body: ObjectName, from: Option<MemberId>, now: Now) {
         // The row may replace one with the same body, and must be judged anew.
-        for own in self.directives.iter_mut() {
+        if let Some(own) = &mut self.directives {
             own.objects_heeded.retain(|it| *it != body);
         }
         self.maintain_objects(now);

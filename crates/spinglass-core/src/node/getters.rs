@@ -22,7 +22,7 @@ impl Node {
     pub fn topic(&mut self, text: &str) -> TopicId {
         let topic = TopicId::of_text(text, &mut *self.crypto);
         if self.members.name_text(topic, text) {
-            for trust in self.trust.iter_mut() {
+            if let Some(trust) = &mut self.trust {
                 trust.on_text();
             }
         }
@@ -244,10 +244,10 @@ impl Node {
         self.table.check_invariants();
         self.queries.check_invariants();
         self.objects.check_invariants();
-        for trust in self.trust.iter() {
+        if let Some(trust) = &self.trust {
             trust.check_invariants();
         }
-        for directives in self.directives.iter() {
+        if let Some(directives) = &self.directives {
             directives.epochs.check_invariants();
         }
         self.equivocators.check_invariants();

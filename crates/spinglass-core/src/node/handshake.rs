@@ -26,7 +26,7 @@ impl Node {
     /// Records that a datagram was decrypted, which shows that this member shares a key with
     /// others.
     pub(super) fn on_opened(&mut self) {
-        for directives in self.directives.iter_mut() {
+        if let Some(directives) = &mut self.directives {
             directives.handshake.on_received();
         }
     }

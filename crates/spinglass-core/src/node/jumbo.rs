@@ -23,7 +23,7 @@ impl Node {
                     .later(from.address, Content::Mtu(MtuFrame::Ack(round)));
             }
             MtuFrame::Ack(round) => {
-                for paths in self.jumbo.iter_mut() {
+                if let Some(paths) = &mut self.jumbo {
                     paths.on_ack(from.address, round);
                 }
             }

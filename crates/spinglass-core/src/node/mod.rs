@@ -736,7 +736,7 @@ impl Node {
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
         self.on_transport_round(now);
-        for paths in self.jumbo.iter_mut() {
+        if let Some(paths) = &mut self.jumbo {
             paths.on_round(round);
         }
         self.forgery_limiter.on_round();
@@ -744,7 +744,7 @@ impl Node {
             self.link.renew(&mut *self.crypto);
             self.renew_record();
         }
-        for trust in self.trust.iter_mut() {
+        if let Some(trust) = &mut self.trust {
             trust.on_round(round);
         }
         self.on_epoch_round(round, now);

@@ -28,7 +28,7 @@ impl Node {
                 node.renew_record();
                 node.table.set_address(address);
                 // Others may have moved as well, and then the table has no address that works.
-                for responder in node.paths.responder.iter() {
+                if let Some(responder) = &node.paths.responder {
                     node.table.meet(**responder);
                 }
                 node.detector.on_moved();

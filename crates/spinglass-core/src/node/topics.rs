@@ -282,7 +282,7 @@ impl Node {
         let topic = TopicId::of_text(text, &mut *self.crypto);
         let is_needed = self.members.is_text_asked(topic) || self.multicast.is_unresolved(topic);
         if is_needed && self.members.learn_text(topic, text) {
-            for trust in self.trust.iter_mut() {
+            if let Some(trust) = &mut self.trust {
                 trust.on_text();
             }
             self.resolve_topic(topic, now);

@@ -246,7 +246,7 @@ impl Node {
             return (None, nothing);
         }
         aim(&mut to, port);
-        for unintroduced in unintroduced.iter_mut() {
+        if let Some(unintroduced) = &mut unintroduced {
             aim(unintroduced, port);
         }
         let mut is_stranger = port.is_some_and(|port| !port.has_met);

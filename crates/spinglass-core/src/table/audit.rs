@@ -100,7 +100,7 @@ impl Table {
             if audit.changes != changes {
                 (audit.changes, audit.since) = (changes, self.round);
                 audit.agreed.clear();
-                for disputes in audit.disputes.iter_mut() {
+                if let Some(disputes) = &mut audit.disputes {
                     disputes.differed.clear();
                 }
                 continue;
@@ -174,7 +174,7 @@ impl Table {
 impl Disputes {
     fn count(&mut self, issuer: MemberId, is_contradicted: bool) -> (u32, u32) {
         if is_contradicted {
-            for (_, _, undisputed) in self.differed.iter_mut() {
+            for (_, _, undisputed) in &mut self.differed {
                 *undisputed = 0;
             }
         }

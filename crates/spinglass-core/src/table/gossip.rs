@@ -469,7 +469,7 @@ impl Table {
         }
         cx.stats.signatures_checked += 1;
         let row = Arc::new(row.verify(key, cx.crypto).ok_or(Reject::Forged)?);
-        for pool in self.pool.iter_mut() {
+        if let Some(pool) = &mut self.pool {
             pool.add(&row);
         }
         Ok(row)

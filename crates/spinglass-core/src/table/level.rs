@@ -263,7 +263,7 @@ impl Level {
         assert!(self.lines.iter().all(|line| line.front == front(line.key())));
         assert!(self.news.iter().all(|key| self.find(*key).is_some()), "news that are not held");
         let mut sum = [0; PARTS];
-        for line in self.lines.iter() {
+        for line in &self.lines {
             add(&mut sum, &line.row);
         }
         assert!(sum == self.digest, "a digest that does not fit its rows");

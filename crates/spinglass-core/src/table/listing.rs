@@ -229,7 +229,7 @@ mod tests {
                 *byte = rng.next_u64() as u8;
             }
             let mut again = Vec::new();
-            for page in Page::parse(&mutated).iter() {
+            if let Ok(page) = &Page::parse(&mutated) {
                 page.encode(&mut again);
             }
             assert!(again.is_empty() || again == mutated);

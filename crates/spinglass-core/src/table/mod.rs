@@ -401,7 +401,7 @@ impl Table {
         for (name, value) in self.attributes.iter() {
             builder.set(name.clone(), value.clone());
         }
-        for (name, value) in attributes.iter() {
+        for (name, value) in attributes {
             builder.set(name.clone(), value.clone());
         }
         let attributes = builder.build();

@@ -116,7 +116,7 @@ impl Table {
     /// Marks all changed rows as already forwarded, so that none is pushed to peers.
     pub(super) fn forget_news(&mut self) {
         (self.has_news, self.has_new_interest) = (false, false);
-        for level in self.levels.iter_mut() {
+        for level in &mut self.levels {
             for _ in level.take_news() {}
         }
     }

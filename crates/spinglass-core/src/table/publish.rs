@@ -387,7 +387,7 @@ impl Table {
         cx.stats.signatures_made += 1;
         cx.stats.rows_issued += 1;
         let Some(row) = draft.sign(cx.crypto).map(Arc::new) else { return false };
-        for pool in self.pool.iter_mut() {
+        if let Some(pool) = &mut self.pool {
             pool.add(&row);
         }
         !matches!(self.merge(&row), Merged::Old | Merged::Full)

@@ -174,7 +174,7 @@ impl Table {
     /// Advances the table's revision for dropped rows, and records the resulting member departures.
     pub(super) fn note_gone(&mut self, dropped: &[Line]) {
         self.revision += dropped.len() as u64;
-        for line in dropped.iter() {
+        for line in dropped {
             self.note_change(Some(&line.row), None);
         }
         let rows = dropped.iter().map(|line| &line.row);

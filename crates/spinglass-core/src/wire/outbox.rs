@@ -75,7 +75,7 @@ impl Route {
     /// destination.
     pub(crate) fn transmit(&self, bytes: usize) -> Transmit {
         let to = self.to.map_or(Destinations::Multicast, |mut to| {
-            for port in self.port.iter() {
+            if let Some(port) = &self.port {
                 to.set_port(port.port.get());
             }
             Destinations::Members(alloc::vec![to])
@@ -150,7 +150,7 @@ impl Content {
     /// Encodes `frames` now, rather than at send time. `asks` means that they expect a reply.
     pub(crate) fn of(frames: &[Frame<'_>], asks: bool) -> Self {
         let mut bytes = Vec::with_capacity(FRAMES_BYTES);
-        for frame in frames.iter() {
+        for frame in frames {
             frame.encode(&mut bytes);
         }
         Self::Frames { bytes, asks }

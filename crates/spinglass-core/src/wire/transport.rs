@@ -209,7 +209,7 @@ fn parse_list<'a, T>(
 fn put_list<T>(items: &[T], put: impl Fn(&T, &mut Vec<u8>), buffer: &mut Vec<u8>) {
     if !items.is_empty() {
         buffer.put_u8(items.len() as u8);
-        for item in items.iter() {
+        for item in items {
             put(item, buffer);
         }
     }

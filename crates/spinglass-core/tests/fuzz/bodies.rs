@@ -233,7 +233,7 @@ pub fn messages(bytes: &[u8]) {
     assert!(got.iter().map(|draft| draft.bytes() + 1).sum::<usize>() <= given);
     // Framed again, in packets of another size, the messages are the same.
     let mut framer = Framer::default();
-    for draft in got.iter() {
+    for draft in &got {
         framer.push(draft.clone(), Instant::START);
     }
     let (mut assembler, mut again) = (Assembler::at_start(), Vec::new());

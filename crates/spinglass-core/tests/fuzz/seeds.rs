@@ -291,7 +291,7 @@ fn all_frames() -> Vec<u8> {
         Frame::KeyGive(KeyGive { epoch: 258, sealed }).encode(buffer);
         table_frames(buffer);
         detector_frames(buffer);
-        for (_, message) in about_questions().iter() {
+        for (_, message) in &about_questions() {
             Frame::Query(message.clone()).encode(buffer);
         }
         object_frames(buffer);

@@ -24,7 +24,7 @@ impl Eager {
             self.sent += 1;
         }
         self.group.step();
-        for (_, outside) in self.group.nodes.iter_mut() {
+        for (_, outside) in &mut self.group.nodes {
             outside.events.clear();
         }
         self.group.nodes[0].0.node().stats().pace_bytes

@@ -101,7 +101,7 @@ impl Changes {
             Ok((change, held))
         });
         let held = held.collect::<Result<Vec<_>, PgError>>()?;
-        for (change, _) in held.iter() {
+        for (change, _) in &held {
             note(Arc::make_mut(&mut self.own), change);
         }
         self.list.extend(held);
@@ -149,7 +149,7 @@ impl Changes {
             self.savepoints.last().map_or((0, 0), |point| (point.changes, point.portal));
         self.list.truncate(changes);
         let mut own = Own::new();
-        for (change, _) in self.list.iter() {
+        for (change, _) in &self.list {
             note(&mut own, change);
         }
         self.own = Arc::new(own);

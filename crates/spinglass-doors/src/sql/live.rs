@@ -401,7 +401,7 @@ impl Live {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(known) = known.as_mut() else { return };
         let before = known.agents.clone();
-        for row in hosts.rows.iter() {
+        for row in &hosts.rows {
             see(&mut known.agents, named(row));
         }
         if known.agents != before {
@@ -433,7 +433,7 @@ impl Known {
     }
 
     fn see(&mut self, path: &[Zone]) {
-        for zone in path.iter() {
+        for zone in path {
             self.see_rows(zone);
         }
         let path: Vec<ZonePath> = path.iter().map(|zone| zone.path.clone()).collect();

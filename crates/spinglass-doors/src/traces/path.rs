@@ -256,7 +256,7 @@ mod tests {
 
     fn spans(own: MemberId, seen: &[(u64, u64, Seen)], now_ms: u64) -> Vec<SpanData> {
         let mut paths = Paths::new(own);
-        for (first, ms, seen) in seen.iter() {
+        for (first, ms, seen) in seen {
             paths.note(sighting(*first, *ms, *seen));
         }
         paths.take_settled(at(now_ms))

@@ -144,7 +144,7 @@ impl RepairTree {
                 cx.multicast_among(Arc::clone(&self.children), CONTROL_BYTES + bytes, data);
                 continue;
             }
-            for to in whom.iter() {
+            for to in &whom {
                 cx.send(*to, CONTROL_BYTES + bytes, data.clone());
             }
         }

@@ -187,7 +187,7 @@ impl Figure2 {
             world.set_service(member, service);
         }
         let sleepers: Vec<usize> = self.sleepers().collect();
-        for it in sleepers.iter() {
+        for it in &sleepers {
             world.set_sleep(*it, (self.asleep * 1e6) as u32);
         }
         let mut source = self.source(job);

@@ -121,7 +121,7 @@ impl Codec for Bytes {
 impl<T: Codec> Codec for Option<T> {
     fn encode(&self, out: &mut Vec<u8>) {
         self.is_some().encode(out);
-        for it in self.iter() {
+        if let Some(it) = self {
             it.encode(out);
         }
     }
@@ -155,7 +155,7 @@ impl<T: Codec> Codec for Range<T> {
 
 impl<T: Codec, const N: usize> Codec for [T; N] {
     fn encode(&self, out: &mut Vec<u8>) {
-        for it in self.iter() {
+        for it in self {
             it.encode(out);
         }
     }

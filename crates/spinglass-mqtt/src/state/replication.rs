@@ -202,7 +202,7 @@ impl State {
             return;
         }
         let (run, checkpoint) = ((self.agent, self.run), self.checkpoint());
-        for client in changed.iter() {
+        for client in &changed {
             self.announce(*client, &checkpoint);
         }
         let last = self.replicas.checkpoint(run).map(|it| &it.positions);
@@ -375,7 +375,7 @@ impl State {
         self.replication
             .unsaved
             .take_if(|it| !self.own.is_durable || it.len() >= UNSAVED_PAGES_MAX);
-        for it in self.replication.unsaved.iter_mut() {
+        if let Some(it) = &mut self.replication.unsaved {
             it.push(page.clone());
         }
         self.receive_replicas(page);

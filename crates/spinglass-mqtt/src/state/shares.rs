@@ -140,7 +140,7 @@ impl State {
     /// their senders.
     pub(crate) fn stop_shares(&mut self) {
         for session in self.sessions.values_mut() {
-            for share in session.shares.iter_mut() {
+            for share in &mut session.shares {
                 share.worker = None;
             }
             drop(session.queue.take_jobs());

@@ -209,7 +209,7 @@ impl State {
             if let SessionRecord::Commit(it) = record {
                 self.order.publishers.inherit(std::mem::take(&mut it.extension.first_messages));
                 for mut page in std::mem::take(&mut it.extension.replicas) {
-                    for row in page.rows.iter_mut() {
+                    for row in &mut page.rows {
                         row.summary.owed_since_ms = i64::MIN;
                     }
                     self.replicas.read(page, wall_ms.saturating_sub(it.wall_ms), &self.clock);

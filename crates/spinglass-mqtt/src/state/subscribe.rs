@@ -207,7 +207,7 @@ impl State {
         if !keeps_will {
             self.take_will(client);
         }
-        for filter in denied.iter() {
+        for filter in &denied {
             self.remove_subscription(client, filter);
         }
     }

@@ -104,7 +104,7 @@ fn mqtt_subscription_lookup_agrees_with_matching_each_topic_filter_directly() {
                 total += 1;
             }
         }
-        for (client, filter) in filters.iter() {
+        for (client, filter) in &filters {
             index.remove(filter, *client);
         }
         assert_eq!(index.bytes, 0);
@@ -158,7 +158,7 @@ fn queues_of_stalled_subscribers_are_bounded_and_a_healthy_subscriber_loses_noth
     }
     assert!(state.clients().iter().all(|it| [(0, 0), (16, 4)].contains(&(it.queued, it.dropped))));
     assert!(stalled.iter().any(|it| matches!(it.ended.get(), Some(Refusal::Quota(_)))));
-    for link in stalled.iter() {
+    for link in &stalled {
         state.disconnect(link, 0);
     }
     assert_eq!(state.stats().queued_bytes, 0);
@@ -207,11 +207,11 @@ fn a_message_counts_towards_queued_bytes_until_stalled_connections_have_written_
         if !retain {
             state.publish(&publisher, large, None).unwrap();
         }
-        for link in links.iter() {
+        for link in &links {
             assert_eq!(poll(&mut state, link).len(), 1);
         }
         assert_eq!(state.stats().queued_bytes / 1_000_000, 1);
-        for link in links.iter() {
+        for link in &links {
             assert_eq!(poll(&mut state, link).len(), 0);
         }
         assert_eq!(state.stats().queued_bytes, 0);

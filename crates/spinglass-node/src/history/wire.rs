@@ -97,7 +97,7 @@ fn put_topics(topics: &Topics, bytes: &mut Vec<u8>) {
         Topics::Matching(patterns) | Topics::Passive(patterns) => {
             let flag = if matches!(topics, Topics::Passive(_)) { PASSIVE } else { 0 };
             bytes.put_u8((patterns.len() as u8 + 1) | flag);
-            for pattern in patterns.iter() {
+            for pattern in patterns {
                 bytes.put_text(pattern.as_str());
             }
         }
@@ -212,7 +212,7 @@ pub(super) fn encode_answer(clock: &Clock, listing: Option<&Listing>) -> Bytes {
     if let Some(Listing { pages, until, end }) = listing {
         bytes.put_u64(*until);
         bytes.put_u64(*end);
-        for page in pages.iter() {
+        for page in pages {
             put_range(page, &mut bytes);
         }
     }

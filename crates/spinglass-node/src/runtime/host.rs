@@ -276,7 +276,7 @@ impl Host for RuntimeHost {
         match &transmit.to {
             Destinations::Members(members) => {
                 self.send_to_members(members, bytes, segments)?;
-                for to in members.iter() {
+                for to in members {
                     self.traffic.sent(*to, segments.len(), bytes);
                 }
                 ControlFlow::Continue(())

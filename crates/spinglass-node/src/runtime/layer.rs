@@ -95,7 +95,7 @@ impl Layers {
     }
 
     pub(crate) fn close(&mut self) {
-        for layer in self.all.iter_mut() {
+        for layer in &mut self.all {
             layer.close();
         }
     }

@@ -260,7 +260,7 @@ impl Task {
         self.end();
         if let Some(state_file) = self.state_file.take() {
             let mut directives = self.directive_file.take();
-            for file in directives.iter_mut() {
+            if let Some(file) = &mut directives {
                 file.on_turn(self.node());
             }
             let mut functions = self.function_file.take();
@@ -583,7 +583,7 @@ impl Task {
     }
 
     fn name_topics(&mut self) {
-        for text in self.exchange.names.take_named().iter() {
+        for text in &self.exchange.names.take_named() {
             self.driver.topic(text);
         }
     }

@@ -209,7 +209,7 @@ impl Settings {
         self.choose_epoch(&group_keys);
         let mut found = self.read_directives(&group_keys, loaded.as_ref())?;
         let link_keys = found.as_mut().and_then(Found::take_key);
-        for keys in link_keys.iter() {
+        if let Some(keys) = &link_keys {
             self.choose_epoch(keys);
         }
         let config = std::mem::take(&mut self.config).check()?;

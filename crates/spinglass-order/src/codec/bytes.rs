@@ -97,7 +97,7 @@ pub(super) fn put_varint(bytes: &mut Vec<u8>, mut value: u64) {
 
 pub(super) fn put_list<T: Wire>(bytes: &mut Vec<u8>, list: &[T]) {
     put_varint(bytes, list.len() as u64);
-    for value in list.iter() {
+    for value in list {
         value.put(bytes);
     }
 }

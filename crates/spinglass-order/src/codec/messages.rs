@@ -88,7 +88,7 @@ impl Wire for Message {
             }
             Body::Welcome(roster) => roster.put(bytes),
             Body::Follow { state_from } => {
-                for from in state_from.iter() {
+                if let Some(from) = state_from {
                     from.put(bytes);
                 }
             }

@@ -229,7 +229,7 @@ impl Protocol {
             }
         }
         let known = roster.at.index.since(from);
-        for entry in slice.entries.get(known..position)?.iter() {
+        for entry in slice.entries.get(known..position)? {
             roster.apply(entry);
         }
         Some(roster)

@@ -188,7 +188,7 @@ pub fn islands(config: &Config, seed: u64) -> f64 {
     const TRAVELLER: usize = 20;
     let (mut rng, rest) = (Prng::new(seed), Movement { side: 60.0, speed: 0.0, pause: 0.0 });
     let mut ways: Vec<_> = (0..TRAVELLER).map(|_| rest.way(0.0, &mut rng)).collect();
-    for way in ways[10..].iter_mut() {
+    for way in &mut ways[10..] {
         way[0].1.0 += 400.0;
     }
     ways.push(vec![(300.0, (30.0, 30.0)), (340.0, (430.0, 30.0))]);

@@ -160,7 +160,7 @@ fn lose(world: &mut World, share: f64, rng: &mut Prng) -> usize {
     }
     let dead = (0..world.len()).filter(|_| rng.below(1_000_000) < (share * 1e6) as u64);
     let dead: BTreeSet<usize> = dead.collect();
-    for agent in dead.iter() {
+    for agent in &dead {
         world.crash(*agent);
     }
     world.run(ROUND * RECOVERY_ROUNDS as u32, &mut Blind);

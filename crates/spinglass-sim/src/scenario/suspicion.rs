@@ -212,7 +212,7 @@ fn trouble(group: &mut impl Group, parameters: &Parameters) -> Report {
     let (span, pause) = (Duration::from_millis(trouble_ms), Duration::from_millis(pause_ms));
     let (mut passed, all) = (Duration::ZERO, Duration::from_secs(seconds).max(span + pause));
     while passed < all {
-        for agent in chosen.iter() {
+        for agent in &chosen {
             group.block(*agent, span);
         }
         let mut waiting: Vec<(usize, bool)> = chosen.iter().map(|agent| (*agent, false)).collect();

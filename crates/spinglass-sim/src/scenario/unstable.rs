@@ -95,7 +95,7 @@ pub fn run(parameters: &Parameters) -> Report {
         ill.insert(rng.index(agents));
     }
     if trouble == Trouble::Crash {
-        for agent in ill.iter() {
+        for agent in &ill {
             world.crash(*agent);
         }
     }

@@ -338,7 +338,7 @@ impl World {
         }
         let mut scratch = std::mem::take(&mut self.scratch);
         scratch.clear();
-        for (_, bytes) in read.iter() {
+        for (_, bytes) in &read {
             scratch.extend_from_slice(bytes);
         }
         let Some(driver) = self.driver(member) else { return 0 };

@@ -16,7 +16,7 @@ impl World {
         }
         match to {
             Destinations::Members(members) => {
-                for member in members.iter() {
+                for member in members {
                     self.carry_from_member(from, *member, &bytes);
                 }
             }

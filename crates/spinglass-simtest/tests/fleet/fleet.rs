@@ -120,7 +120,7 @@ impl Fleet {
         tracing::info!("machine {machine} loses its power");
         let members = self.members_of(machine);
         self.with_disk(machine, Disk::power_off);
-        for member in members.iter() {
+        for member in &members {
             member.kill();
         }
     }

@@ -93,7 +93,7 @@ fn summary(reports: &[Report]) -> String {
         text += &format!("{side} the promised range, {count} of {total} seeds fail\n");
         let mut seeds: BTreeMap<Promise, Vec<u64>> = BTreeMap::new();
         for report in failed {
-            for it in report.findings.iter() {
+            for it in &report.findings {
                 seeds.entry(it.promise).or_default().push(report.seed);
             }
         }

@@ -42,7 +42,7 @@ async fn run_agent(machine: usize) {
     simulated::spawn(agent.clone().record_history());
     simulated::spawn(read_all(broker.clone(), machine));
     sleep(6 * STEP).await;
-    for step in 0.. {
+    for step in 0..u64::MAX {
         let (owner, name) = (Caller::owner(), format!("{machine}-{step}"));
         visit(&broker, &name, step).await;
         agent.set_key(&owner, &name, "a value".into(), None, Some(TTL)).await.unwrap();
@@ -65,7 +65,7 @@ async fn visit(broker: &Broker, device: &str, step: u64) {
         login.session_expiry = TTL.as_secs() as u32;
     }
     let mut client = broker.admit(login).await.unwrap();
-    let filter = (format!("commands/{device}").into(), SubscribeOptions::default());
+    let filter = (format!("commands/{device}"), SubscribeOptions::default());
     client.subscribe(&[filter]).await.remove(0).unwrap();
     let retained = format!("status/{}", step % RETAINED_TOPICS);
     for (topic, retain) in [(retained, true), (format!("readings/{device}"), false)] {

@@ -125,7 +125,7 @@ impl ControlMessage {
                 bytes.put_u8(9);
                 bytes.put_slice(root);
                 bytes.put_u64_le(*until);
-                for from in resume.iter() {
+                if let Some(from) = resume {
                     bytes.put_u64_le(*from);
                 }
             }

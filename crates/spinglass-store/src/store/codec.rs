@@ -39,7 +39,7 @@ pub(super) fn change(change: &Change) -> Bytes {
     let mut bytes = BytesMut::new();
     let name_run = |bytes: &mut BytesMut, run: &Option<String>| {
         bytes.put_u8(run.is_some().into());
-        for run in run.iter() {
+        if let Some(run) = run {
             put(bytes, run.as_bytes());
         }
     };
@@ -50,11 +50,11 @@ pub(super) fn change(change: &Change) -> Bytes {
             for KeyChange { key, expected, value, lasts: ttl } in changes {
                 put(&mut bytes, key.as_bytes());
                 bytes.put_u8(expected.is_some().into());
-                for revision in expected.iter() {
+                if let Some(revision) = expected {
                     bytes.put_u64_le(revision.0);
                 }
                 bytes.put_u8(value.is_some().into());
-                for value in value.iter() {
+                if let Some(value) = value {
                     put(&mut bytes, value);
                 }
                 put_ttl(&mut bytes, *ttl);
@@ -171,7 +171,7 @@ pub(super) fn state(state: &State) -> Bytes {
         bytes.put_u64_le(lock.fence.0);
         put_holder(&mut bytes, &lock.holder);
         count(&mut bytes, lock.waiting.len());
-        for holder in lock.waiting.iter() {
+        for holder in &lock.waiting {
             put_holder(&mut bytes, holder);
         }
     }
@@ -187,7 +187,7 @@ pub(super) fn state(state: &State) -> Bytes {
         put_timers(&mut bytes, &state.timers);
         bytes.put_u64_le(state.history.floor.0);
         count(&mut bytes, state.history.revisions.len());
-        for (at, events) in state.history.revisions.iter() {
+        for (at, events) in &state.history.revisions {
             put_events(&mut bytes, *at, events);
         }
     }
@@ -246,7 +246,7 @@ pub(super) fn put_events(bytes: &mut BytesMut, revision: Position, events: &KeyE
     for (key, entry) in events {
         put(bytes, key.as_bytes());
         bytes.put_u8(entry.is_some().into());
-        for entry in entry.iter() {
+        if let Some(entry) = entry {
             put_entry(bytes, entry);
         }
     }

@@ -83,7 +83,7 @@ impl Locks {
         }
         let lost = self.held.iter().filter(|(_, lock)| !is_here(&lock.holder));
         let lost: Vec<String> = lost.map(|(name, _)| name.clone()).collect();
-        for name in lost.iter() {
+        for name in &lost {
             self.pass_on(at, name);
         }
     }

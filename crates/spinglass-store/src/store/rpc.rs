@@ -113,7 +113,7 @@ impl Call {
                         bytes.put_u8(1);
                         put(&mut bytes, prefix.as_bytes());
                         bytes.put_u8(after.is_some().into());
-                        for after in after.iter() {
+                        if let Some(after) = after {
                             put(&mut bytes, after.as_bytes());
                         }
                     }
@@ -142,7 +142,7 @@ impl Call {
                 put(&mut bytes, prefix.as_bytes());
                 bytes.put_u64_le(*snapshot);
                 bytes.put_u8(after.is_some().into());
-                for after in after.iter() {
+                if let Some(after) = after {
                     put(&mut bytes, after.as_bytes());
                 }
             }
@@ -256,7 +256,7 @@ impl Answer {
                 bytes.put_u8(6);
                 bytes.put_u64_le(until.0);
                 count(&mut bytes, revisions.len());
-                for (at, events) in revisions.iter() {
+                for (at, events) in revisions {
                     put_events(&mut bytes, *at, events);
                 }
             }
@@ -323,7 +323,7 @@ impl Answer {
 fn put_sessions(bytes: &mut BytesMut, sessions: &[u64]) {
     let sessions = sessions.get(..SESSIONS_MAX).unwrap_or(sessions);
     count(bytes, sessions.len());
-    for session in sessions.iter() {
+    for session in sessions {
         bytes.put_u64_le(*session);
     }
 }

@@ -70,7 +70,7 @@ impl Signals {
             watchers.range::<str, _>((Bound::Unbounded, bound)).next_back()
         {
             bound = if key.starts_with(prefix) {
-                for slot in slots.iter() {
+                for slot in slots {
                     slot.mark(revision.0);
                 }
                 Bound::Excluded(prefix)

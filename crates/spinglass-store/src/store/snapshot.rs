@@ -229,7 +229,7 @@ impl Snapshot {
             let (value, ttl) = (Some(entry.value.clone()), entry.lasts);
             let change = KeyChange { key: key.clone(), expected: None, value, lasts: ttl };
             if let Some(batch) = batches.last_mut() {
-                batch.push(change.clone());
+                batch.push(change);
             }
         }
         batches

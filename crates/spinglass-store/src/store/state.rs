@@ -264,7 +264,7 @@ impl State {
             Extended::Renew(numbers) => {
                 let Renewal { mut sessions, lease } = Renewal::decode(numbers);
                 sessions.retain(|session| self.sessions.contains_key(session));
-                for it in sessions.iter() {
+                for it in &sessions {
                     self.renew(*it, lease.unwrap_or(Lease::BASE));
                 }
                 return Changed::Renewed(sessions);
@@ -282,7 +282,7 @@ impl State {
             Extended::Thaw => identity.frozen = None,
             Extended::GiveWay(rival) => identity.give_way(rival),
             Extended::Dismiss => {
-                for it in identity.absorbed.iter_mut() {
+                for it in &mut identity.absorbed {
                     it.is_alarming = false;
                 }
             }
@@ -477,7 +477,7 @@ impl State {
             }
             self.signals.on_key(key, self.applied);
         }
-        for identity in self.identity.iter_mut() {
+        if let Some(identity) = &mut self.identity {
             identity.writes += 1;
         }
         self.history.push(self.applied, events);

@@ -91,7 +91,7 @@ impl Timers {
         }
         let due = self.by_deadline.iter().take_while(|(deadline, _)| *deadline <= self.now_ms);
         let fired: Vec<Timer> = due.map(|(_, timer)| timer.clone()).collect();
-        for timer in fired.iter() {
+        for timer in &fired {
             self.cancel(timer);
         }
         fired

@@ -206,7 +206,7 @@ impl Flush {
     pub(super) fn on_skip(&mut self) {
         self.notes.clear();
         for stay in std::mem::take(&mut self.stays) {
-            for (.., message) in stay.held.iter() {
+            for (.., message) in &stay.held {
                 self.forget(message);
             }
             self.emit(SynchronousEvent::Skipped);

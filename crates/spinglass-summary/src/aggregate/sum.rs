@@ -179,7 +179,7 @@ mod tests {
 
     fn sum(numbers: &[f64]) -> Value {
         let mut sum = Sum::default();
-        for number in numbers.iter() {
+        for number in numbers {
             sum.add(Number::Float(*number));
         }
         sum.value()

@@ -63,7 +63,7 @@ pub(super) async fn run(shared: Arc<Shared>, mut carriers: Vec<Carrier>) {
         let wait = shared.with(|node, now| {
             node.handle_timeout(now);
             while let Some(datagram) = node.poll_transmit(now) {
-                for carrier in carriers.iter_mut() {
+                for carrier in &mut carriers {
                     carrier.send(&datagram);
                 }
             }

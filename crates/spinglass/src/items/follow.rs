@@ -243,7 +243,7 @@ impl Follows {
                 unused.push(pattern.clone());
             }
         }
-        for pattern in unused.iter() {
+        for pattern in &unused {
             self.end(pattern, replica);
         }
     }

@@ -122,7 +122,7 @@ impl Message {
                 out.put(&to.0);
                 out.put_u64(*start);
                 out.put_varint(*bytes);
-                for hash in buckets.iter() {
+                for hash in buckets {
                     out.put_u64(*hash);
                 }
             }

@@ -306,7 +306,7 @@ impl World {
 
     fn heal(&mut self) {
         self.loss_ppm = 0;
-        for member in self.members.iter_mut() {
+        for member in &mut self.members {
             (member.side, member.skew_ms) = (0, 0);
         }
     }

@@ -231,7 +231,7 @@ impl Advert {
     /// which query results lack.
     pub(super) fn encode(id: MemberId, entries: &BTreeSet<Entry>) -> Value {
         let mut out = id.0.to_vec();
-        for entry in entries.iter() {
+        for entry in entries {
             entry.encode(&mut out);
         }
         if entries.is_empty() { Value::Null } else { Value::Bytes(out.into()) }

@@ -166,7 +166,7 @@ impl Reconciler {
                 return Err(RegistryError::Declared(file.clone()));
             }
         }
-        for key in keys.iter() {
+        for key in &keys {
             self.withdraw(key);
         }
         // There may be room for more now.
@@ -249,7 +249,7 @@ impl Reconciler {
                 }
             }
         }
-        for key in undeclared.iter() {
+        for key in &undeclared {
             self.withdraw(key);
         }
         self.apply_files();

@@ -101,7 +101,7 @@ impl World {
             }
             2 => Some((path, Err("line 1: invalid".into()))),
             3 | 4 => {
-                for it in content.iter_mut() {
+                for it in &mut content {
                     it.1.weight = draw(rng).1.weight;
                 }
                 Some((path, Ok(content)))

@@ -239,7 +239,7 @@ async fn explain(Target { address, client }: &Target) -> Result<Explanation> {
         orders: Vec::new(),
         complete: evidence.1 && orders.1,
     };
-    for bans in why.bans.iter_mut() {
+    if let Some(bans) = &mut why.bans {
         bans.retain(|ban| ban.address == why.address);
     }
     for item in evidence.0.iter().chain(&orders.0) {

@@ -104,7 +104,7 @@ fn kill_descendants(inherited: &[Pid]) {
         if left.is_empty() {
             return;
         }
-        for process in left.iter() {
+        for process in &left {
             process.signal(Signal::KILL);
         }
         std::thread::sleep(KILL_INTERVAL);

@@ -330,7 +330,7 @@ impl Supervisor {
             return;
         };
         let left = tree::descendants(&[]);
-        for process in left.iter() {
+        for process in &left {
             process.signal(Signal::KILL);
         }
         if now >= kill_at + LOCK_GRACE
@@ -352,7 +352,7 @@ impl Supervisor {
             return;
         }
         self.interrupt = Some(Interrupt { is_typed: false, ..interrupt });
-        for process in tree::descendants(&[]).iter() {
+        for process in &tree::descendants(&[]) {
             process.signal(interrupt.signal());
         }
         self.kill_by(Instant::now() + SIGNAL_GRACE);
@@ -384,7 +384,7 @@ impl Supervisor {
     fn terminate_by(&mut self, deadline: Instant) {
         let terminate = Interrupt { number: Signal::TERM.as_raw(), is_typed: false };
         if self.interrupt.replace(terminate).is_none_or(|last| last.number != terminate.number) {
-            for process in tree::descendants(&[]).iter() {
+            for process in &tree::descendants(&[]) {
                 process.signal(Signal::TERM);
             }
         }

@@ -271,7 +271,7 @@ impl<'a> Feed<'a> {
         note("spinglass: the agent is gone: waiting for it to come back");
         // If the command's member still runs, it goes on, and brings the events that were held
         // back.
-        for own in self.own.iter_mut() {
+        if let Some(own) = &mut self.own {
             own.until = None;
         }
         self.held.clear();

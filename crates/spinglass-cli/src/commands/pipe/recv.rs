@@ -180,7 +180,7 @@ fn condition(text: &str) -> Result<String> {
 /// The agent refuses, or its socket can't be opened; the node does not start; or standard output is
 /// closed.
 pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
-    for topic in options.topics.iter() {
+    for topic in &options.topics {
         hint_if_nats_subject(topic);
     }
     if options.ordered {

@@ -119,7 +119,7 @@ impl Backend<'_> {
         let (mut problems, mut last) = (Problems::default(), None);
         loop {
             let outcome = self.update(&mut last).await;
-            for command in outcome.applied.iter() {
+            for command in &outcome.applied {
                 format.say(command);
             }
             problems.set(outcome.problems, self.client).await;

@@ -204,7 +204,7 @@ mod tests {
         let more =
             json!({ "&topics": "x'4c'", "arch": "x86_64", "note": "a\n\x1b[32m", "up": true });
         let more = more.as_object().expect("a JSON object").clone();
-        for row in usa.rows.iter_mut() {
+        for row in &mut usa.rows {
             row.attributes.extend(more.clone());
         }
         usa.rows[1].name = "n2\x1b[31m".into();

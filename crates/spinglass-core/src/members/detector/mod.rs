@@ -306,7 +306,7 @@ impl Detector {
         let (lost, _) = self.health.weights();
         let lost_ppm = self.health.lost_ppm();
         self.outlook.judge(any_answered, lost_ppm, table);
-        for survey in self.survey.iter_mut() {
+        if let Some(survey) = &mut self.survey {
             survey.judge(any_answered, lost_ppm, table);
         }
         let mut silent = Vec::new();
@@ -564,7 +564,7 @@ impl Detector {
     /// Starts probing an agent or zone that another agent suspects, or checks for mass failure if
     /// this agent is not among its observers.
     pub(crate) fn on_suspicion(&mut self, subject: RowKey, from: SocketAddr, table: &Table) {
-        for survey in self.survey.iter_mut() {
+        if let Some(survey) = &mut self.survey {
             survey.on_suspicion(subject);
         }
         if self.subjects.contains(&subject) {
@@ -601,7 +601,7 @@ impl Detector {
             self.on_own_verdict(cx.table);
             return Ok(());
         }
-        for survey in self.survey.iter_mut() {
+        if let Some(survey) = &mut self.survey {
             survey.on_suspicion(verdict.subject);
         }
         if self.subjects.contains(&verdict.subject) {

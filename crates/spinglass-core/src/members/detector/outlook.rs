@@ -201,7 +201,7 @@ impl Outlook {
             self.watched.remove(&zone);
             self.drops.remove(&zone);
             // Probes that are still open must not renew the suspicion.
-            for probe in self.probes.iter_mut() {
+            for probe in &mut self.probes {
                 probe.zone.take_if(|it| *it == zone);
             }
         }

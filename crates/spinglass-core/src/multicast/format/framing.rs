@@ -616,7 +616,7 @@ mod tests {
 
     fn packets(messages: &[Draft], capacity: usize) -> Vec<(u16, Bytes)> {
         let mut framer = Framer::default();
-        for message in messages.iter() {
+        for message in messages {
             framer.push(message.clone(), Instant::START);
         }
         let mut packets = Vec::new();

@@ -97,7 +97,7 @@ fn reassembly_of_corrupt_fragments_never_yields_a_malformed_packet() {
         let mut bodies = fragments(&runs[rng.index(runs.len())], &mut rng);
         let (in_all, byte) = (rng.index(45), [0, 1, 0xff, rng.index(256) as u8][rng.index(4)]);
         if in_all < 15 {
-            for body in bodies.iter_mut() {
+            for body in &mut bodies {
                 body[in_all] = byte;
             }
         } else if let Some(last) = bodies.last_mut() {

@@ -83,7 +83,7 @@ impl Multicast {
                     }
                 }
                 Next::PassedOver => {
-                    for assembler in stream.assembler.iter_mut() {
+                    if let Some(assembler) = &mut stream.assembler {
                         assembler.cut();
                     }
                 }

@@ -66,7 +66,7 @@ impl Reassembly {
 
     pub(in crate::multicast) fn on_round(&mut self) {
         self.refusal_rounds = self.refusal_rounds.saturating_sub(1);
-        for run in self.partial.iter_mut() {
+        for run in &mut self.partial {
             run.idle_rounds += 1;
         }
         if self.partial.extract_if(.., |run| run.idle_rounds >= TIMEOUT_ROUNDS).count() > 0 {

@@ -340,7 +340,7 @@ impl Multicast {
                 page.push(id);
             }
         }
-        for id in over.iter() {
+        for id in &over {
             drop(self.remove_stream(id, cx.members));
         }
         if let Some(drawn) = page.get(self.rng.index(page.len()))

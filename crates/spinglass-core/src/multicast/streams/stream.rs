@@ -469,7 +469,7 @@ impl Stream {
 
     /// Applies the raised sampling fraction to all packets from the sequence number `first` on.
     pub(in crate::multicast) fn take_from(&mut self, first: u64) {
-        for share_change in self.share_change.iter_mut() {
+        if let Some(share_change) = &mut self.share_change {
             share_change.end_at(first);
         }
     }

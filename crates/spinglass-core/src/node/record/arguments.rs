@@ -258,7 +258,7 @@ impl Argument<'_> for SocketAddr {
 /// Encoded as addresses without a count, up to the end of the recording entry.
 impl Argument<'_> for Vec<SocketAddr> {
     fn write(&self, buffer: &mut Vec<u8>) {
-        for address in self.iter() {
+        for address in self {
             buffer.put_address(*address);
         }
     }

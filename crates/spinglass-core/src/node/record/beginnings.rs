@@ -18,7 +18,7 @@ use crate::wire::{Malformed, Put as _, Reader};
 impl Argument<'_> for Beginnings {
     fn write(&self, buffer: &mut Vec<u8>) {
         let Self { config, identity, public_key, seed, seeds, now } = self;
-        for number in numbers(config).iter() {
+        for number in &numbers(config) {
             buffer.put_u64(*number);
         }
         put_security(config.security.as_deref(), buffer);

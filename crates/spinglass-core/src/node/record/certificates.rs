@@ -86,14 +86,14 @@ impl Argument<'_> for Result<Box<Claims>, Refusal> {
 
 pub(super) fn put_security(security: Option<&Security>, buffer: &mut Vec<u8>) {
     let mut bytes = Vec::new();
-    for security in security.iter() {
+    if let Some(security) = &security {
         security.chain.encode(&mut bytes);
     }
     buffer.put_varint(bytes.len() as u64);
     buffer.put(&bytes);
     bytes.clear();
     let policy = security.and_then(|security| security.policy.as_ref());
-    for policy in policy.iter() {
+    if let Some(policy) = &policy {
         policy.encode(&mut bytes);
     }
     buffer.put_varint(bytes.len() as u64);

@@ -101,7 +101,7 @@ impl<'a> Entry<'a> {
                 buffer.put_u8(18);
                 buffer.put_u64(question.0);
                 reach.write(buffer);
-                for number in found.iter() {
+                for number in found {
                     buffer.put_u64(*number);
                 }
             }
@@ -116,7 +116,7 @@ impl<'a> Entry<'a> {
             Self::Exchanged(answer) => {
                 buffer.put_u8(32);
                 answer.is_some().write(buffer);
-                for answer in answer.iter() {
+                if let Some(answer) = answer {
                     answer.write(buffer);
                 }
             }

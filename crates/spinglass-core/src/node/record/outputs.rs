@@ -29,7 +29,7 @@ impl Argument<'_> for Option<Transmit> {
             Destinations::Multicast => (),
             Destinations::Members(members) => {
                 members.len().write(buffer);
-                for member in members.iter() {
+                for member in members {
                     member.write(buffer);
                 }
             }
@@ -65,7 +65,7 @@ impl Argument<'_> for Reach {
     fn write(&self, buffer: &mut Vec<u8>) {
         let Self { age_ms, asked, answered, ruled_out, is_cut } = self;
         buffer.put_u64(*age_ms);
-        for count in [asked, answered, ruled_out].iter() {
+        for count in &[asked, answered, ruled_out] {
             buffer.put_u32(**count);
         }
         is_cut.write(buffer);

@@ -183,11 +183,11 @@ impl Rule {
     fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(u8::from(self.effect == Effect::Allow));
         buffer.put_u8(u8::try_from(self.who.len()).unwrap_or(u8::MAX));
-        for who in self.who.iter() {
+        for who in &self.who {
             buffer.put_text(who.as_str());
         }
         buffer.put_u8(u8::try_from(self.what.len()).unwrap_or(u8::MAX));
-        for what in self.what.iter() {
+        for what in &self.what {
             buffer.put_text(&what.to_string());
         }
     }
@@ -278,7 +278,7 @@ impl Policy {
     /// Appends the policy in its canonical form.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(VERSION);
-        for rule in self.rules.iter() {
+        for rule in &self.rules {
             rule.encode(buffer);
         }
     }

@@ -378,7 +378,7 @@ impl Trust {
                 shunned.push(*id);
             }
         }
-        for id in shunned.iter() {
+        for id in &shunned {
             self.forget(*id);
         }
         self.topics.forget_decisions();
@@ -398,7 +398,7 @@ impl Trust {
                 shunned.push(*id);
             }
         }
-        for id in shunned.iter() {
+        for id in &shunned {
             self.forget(*id);
         }
         self.topics.forget_decisions();

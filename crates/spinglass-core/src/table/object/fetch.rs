@@ -117,7 +117,7 @@ impl Fetch {
             // Sources take turns at being first to the budget.
             let first = usize::from(self.sources.len() > 1);
             self.sources.rotate_left(first);
-            for source in self.sources.iter_mut() {
+            for source in &mut self.sources {
                 source.bytes_asked = 0;
             }
             self.seek(allowance, cx);
@@ -125,7 +125,7 @@ impl Fetch {
         // Retries go to a source that answers.
         self.sources.sort_by_key(Source::timeouts);
         let mut sources = core::mem::take(&mut self.sources);
-        for source in sources.iter_mut() {
+        for source in &mut sources {
             self.ask(source, allowance, cx);
         }
         self.sources = sources;
@@ -199,7 +199,7 @@ impl Fetch {
             if pieces.is_empty() {
                 return;
             }
-            for &piece in pieces.iter() {
+            for &piece in &pieces {
                 source.on_request(piece, piece < first_new, cx.now);
             }
             source.bytes_asked += pieces.len() * cost;
@@ -264,7 +264,7 @@ impl Fetch {
     }
 
     pub(super) fn check_invariants(&self) {
-        for source in self.sources.iter() {
+        for source in &self.sources {
             source.check_invariants();
         }
         assert!(self.sources.len() <= SOURCES_MAX);

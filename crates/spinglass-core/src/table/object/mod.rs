@@ -325,7 +325,7 @@ impl Objects {
             fetch.check_invariants();
         }
         assert!(self.fetches.len() <= FETCHES_MAX && self.failures.len() <= FAILURES_MAX);
-        for server in self.server.iter() {
+        if let Some(server) = &self.server {
             server.check_invariants();
         }
         assert!(self.allowance.spent <= self.allowance.limit);

@@ -134,7 +134,7 @@ impl Window {
 
     pub(super) fn on_request(&mut self, in_flight: u32, now: Instant) {
         if core::mem::take(&mut self.is_draining) {
-            for rtt in self.rtt.iter_mut() {
+            if let Some(rtt) = &mut self.rtt {
                 rtt.min = rtt.latest;
             }
             self.unconstrained = now;

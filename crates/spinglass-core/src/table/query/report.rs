@@ -133,7 +133,7 @@ impl Report {
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         let Reach { age_ms, asked, answered, ruled_out, is_cut } = self.reach;
         buffer.put_varint(age_ms);
-        for count in [asked, answered, ruled_out].iter() {
+        for count in &[asked, answered, ruled_out] {
             buffer.put_varint((*count).into());
         }
         buffer.put_u8(is_cut.into());
@@ -145,7 +145,7 @@ impl Report {
                     buffer.put_varint(*age_ms);
                     buffer.put_sized(row);
                 }
-                for chain in chains.iter() {
+                for chain in chains {
                     buffer.put_sized(&chain.bytes());
                 }
             }

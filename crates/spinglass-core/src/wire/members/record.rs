@@ -108,7 +108,7 @@ impl MemberRecord {
         buffer.put_address(self.address);
         buffer.put_text(self.region.as_str());
         buffer.put_u8(u8::from(self.certificate.is_some()));
-        for hash in self.certificate.iter() {
+        if let Some(hash) = &self.certificate {
             buffer.put(&hash.0);
         }
     }

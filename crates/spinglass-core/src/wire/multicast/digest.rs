@@ -121,7 +121,7 @@ impl Digest {
     /// Appends the digest's wire encoding to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.round);
-        for entry in self.entries.iter() {
+        for entry in &self.entries {
             entry.encode(buffer);
         }
     }
@@ -148,7 +148,7 @@ impl Entry {
         buffer.put_varint(self.high - self.low);
         put_ranges(self.high, &self.missing, buffer);
         buffer.put_varint(self.sample.map_or(0, |sample| self.high - sample.sequence));
-        for sample in self.sample.iter() {
+        if let Some(sample) = &self.sample {
             buffer.put(&sample.print);
         }
         buffer.put_varint((Rating::ALL.millionths() - self.share.rating.millionths()).into());

@@ -147,10 +147,10 @@ impl Shape {
 /// Appends packets in the compact batch format: contents, header fields and signature, but not the
 /// Merkle hashes.
 pub(crate) fn put_leaves(leaves: &[&[u8]], signature: &[u8], buffer: &mut Vec<u8>) {
-    for leaf in leaves.iter() {
+    for leaf in leaves {
         buffer.put(leaf.split_at(LEAF_HEADER_BYTES).1);
     }
-    for leaf in leaves.iter() {
+    for leaf in leaves {
         buffer.put(array::<FIELDS_BYTES>(leaf, NAME_BYTES));
     }
     for leaf in leaves.iter().take(1) {

@@ -188,7 +188,7 @@ impl Want {
     /// Appends the wire encoding of this request for table rows to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(self.depth);
-        for key in self.keys.iter() {
+        for key in &self.keys {
             buffer.put_u64(key.0);
         }
     }

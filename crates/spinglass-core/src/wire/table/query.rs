@@ -139,7 +139,7 @@ impl Message {
             }
             Self::Fetch(fetch) => {
                 buffer.put_u64(fetch.number);
-                for index in fetch.indices.iter() {
+                for index in &fetch.indices {
                     buffer.put_u16(*index);
                 }
             }

@@ -130,7 +130,7 @@ impl Experiment for Adhoc {
             for it in [slow, fast] {
                 add(protocol, it, &nodes, &self.ranges, &self.seeds);
             }
-            for it in self.speeds.iter() {
+            for it in &self.speeds {
                 add(protocol, *it, &nodes, &[RANGE], &self.seeds);
             }
             add(protocol, fast, &self.more_nodes, &[RANGE], few);

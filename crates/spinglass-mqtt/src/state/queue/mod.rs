@@ -259,10 +259,8 @@ impl Queue {
         let before = self.len();
         let mut keeps = |queued: &mut Queued| {
             let keeps = is_allowed(&queued.held);
-            if !keeps {
-                if let Some(job) = queued.take_job() {
-                    job.abandon();
-                }
+            if !keeps && let Some(job) = queued.take_job() {
+                job.abandon();
             }
             keeps
         };

@@ -28,7 +28,7 @@ pub(super) struct Backlog {
 impl Backlog {
     pub(super) fn of(waiting: &VecDeque<Waiting>) -> Self {
         let mut backlog = Self::default();
-        for it in waiting.iter() {
+        for it in waiting {
             backlog.add(it);
         }
         backlog

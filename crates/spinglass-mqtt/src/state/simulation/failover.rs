@@ -27,7 +27,7 @@ impl World {
     }
 
     fn publish_numbers(&mut self, at: usize, range: Range<usize>) {
-        for it in numbers(range).iter() {
+        for it in &numbers(range) {
             self.publish(at, Message { qos: 2, ..message("t", it) });
         }
     }

@@ -209,7 +209,7 @@ fn an_old_mqtt_will_does_not_overwrite_the_status_set_under_a_new_client_id() {
         world.run(1_000);
         world.device(1, "second", "status");
         world.run(20_000);
-        for it in world.machines[0].process.iter_mut() {
+        if let Some(it) = &mut world.machines[0].process {
             it.state.disconnect(&old, 21_000);
         }
         world.heal();

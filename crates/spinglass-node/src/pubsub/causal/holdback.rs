@@ -123,7 +123,7 @@ impl<M> Holdback<M> {
         (self.count, self.bytes) = (self.count - 1, self.bytes - bytes);
         self.pass(from, cause.number);
         // If it has waited in vain, nothing else waits for the same messages.
-        for (from, number) in cause.after.iter() {
+        for (from, number) in &cause.after {
             self.pass(*from, *number);
         }
         self.check(from);

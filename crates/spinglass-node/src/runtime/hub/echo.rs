@@ -60,7 +60,7 @@ impl Topic {
     fn read(&mut self, node: &CoreNode) -> Vec<Event> {
         let mut events = Vec::new();
         let mut emit = |event| events.extend(Event::of(event));
-        for reader in self.read.iter_mut() {
+        for reader in &mut self.read {
             node.read_own(reader, &mut emit);
         }
         events

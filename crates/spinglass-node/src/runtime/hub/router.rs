@@ -70,7 +70,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         queue.extend(self.driver.node().evicted_retained(&pattern).into_iter().map(Event::Gap));
         let hub = self.host.as_mut();
         hub.add_pattern(pattern, share, reader);
-        for (topic, text) in hub.take_met().iter() {
+        for (topic, text) in &hub.take_met() {
             hub.meet(*topic, text);
         }
         for topic in hub.topics_of(&queue) {

@@ -249,7 +249,7 @@ impl Peer {
         let is_confirmed = self.is_confirmed();
         let interval = self.best(name).map_or(cx.interval, |it| it.interval(cx));
         let wait = interval.saturating_mul(1 << round.min(u16::BITS)).min(RETRY_INTERVAL_MAX);
-        for it in self.search.iter_mut() {
+        if let Some(it) = &mut self.search {
             (it.round, it.due) = (round + 1, cx.now + wait);
         }
         self.challenged = Some(cx.now);

@@ -39,7 +39,7 @@ async fn delays(
     let expected = count * publishers.len();
     let receivers: Vec<_> = subscribers.iter().map(|it| it.receive(expected)).collect();
     sleep(10 * S).await;
-    for publisher in publishers.iter() {
+    for publisher in publishers {
         publisher.publish(count);
     }
     meanwhile.await;

@@ -238,7 +238,7 @@ fn new_servers_learn_of_the_lost_store_from_a_client_that_meets_them_late() {
             let old = start_all([server(), server(), server(), client]).await;
             assert!(old[3].can_write().await);
             sides.set([0, 0, 0, 1, 0]);
-            for server in old[..3].iter() {
+            for server in &old[..3] {
                 server.process.kill();
             }
             let new = start_all([server(), server(), server()]).await;

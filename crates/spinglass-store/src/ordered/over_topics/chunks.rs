@@ -124,7 +124,7 @@ impl ChunkTransfer {
             return None;
         }
         fetched.deadline = now + PATIENCE;
-        for window in fetched.window.iter_mut() {
+        if let Some(window) = &mut fetched.window {
             window.on_chunk(now, from);
         }
         fetched.bytes.extend_from_slice(part);

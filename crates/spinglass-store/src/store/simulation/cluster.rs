@@ -22,7 +22,7 @@ use spinglass_node::delivery::subscription::Limits;
 use spinglass_node::env::simulated::{self, Process, time};
 use spinglass_node::env::{self, simulated::disk::Disk};
 use spinglass_node::handle::NodeHandle;
-use spinglass_node::history_log::{Limits as HistoryLimits, Operations};
+use spinglass_node::history_log::{History, Limits as HistoryLimits};
 use spinglass_node::runtime::clock::Clock;
 use spinglass_node::runtime::exchange::Exchange;
 use spinglass_node::security::Rulebook;
@@ -155,7 +155,7 @@ impl Cluster {
             limits: Limits { events: 1 << 17, bytes: 64 << 20 },
             signer: Arc::new(machine.key.clone()),
             causes: Default::default(),
-            history: Arc::new(process.enter(|| Operations::temporary(HistoryLimits::default()))),
+            history: Arc::new(process.enter(|| History::temporary(HistoryLimits::default()))),
             fleet_name: None,
             has_agent_with_store: false,
             durable_state: LOG

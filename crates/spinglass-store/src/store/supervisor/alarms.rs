@@ -98,7 +98,7 @@ impl Facts {
 
 impl Supervisor {
     pub(super) fn dismiss(&mut self) {
-        for former in self.facts.formers.iter_mut() {
+        for former in &mut self.facts.formers {
             former.is_alarming = false;
         }
         self.facts.health.was_replicated = false;

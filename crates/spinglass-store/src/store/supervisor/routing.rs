@@ -48,7 +48,7 @@ impl Supervisor {
         // Only a server's own region sees its failure, but all get the leader's report.
         let lost = member_ids(facts.leader(SILENCE).map_or(&[], |it| &it.lost_keepers));
         let failing = facts.failing_keepers();
-        for server in lost.iter() {
+        for server in &lost {
             client.on_server_down(*server);
         }
         if let Some(remote) = &self.router.remote {

@@ -344,10 +344,10 @@ impl Replica {
                 wasteful.push(id.clone());
             }
         }
-        for id in ended.iter() {
+        for id in &ended {
             self.forget(id);
         }
-        for id in wasteful.iter() {
+        for id in &wasteful {
             self.compact(id, now);
         }
         self.run_timers(now);

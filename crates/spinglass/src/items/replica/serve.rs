@@ -93,7 +93,7 @@ impl Replica {
             return Some(answer);
         }
         let mut queue = Queue::default();
-        for record in records.iter() {
+        for record in &records {
             queue.push(record);
         }
         let batches = std::iter::from_fn(|| source.batch(&id.0, queue.pop_batch(), id.1 == own));

@@ -345,12 +345,12 @@ impl Server {
         let capacity = serving.iter().map(|(_, it)| it.terms.capacity as u64).sum();
         serving.sort_by_key(|(_, it)| (!it.is_idle(), it.load(), it.last_job));
         let Some(free) = serving.iter_mut().position(|(_, it)| it.has_room(sender, now)) else {
-            for (_, it) in serving.iter_mut() {
+            for (_, it) in &mut serving {
                 it.refuse(sender, now);
             }
             return Body::Ended(if capacity == 0 { Outcome::NotServing } else { Outcome::Busy });
         };
-        for (_, it) in serving.iter_mut() {
+        for (_, it) in &mut serving {
             it.refused.retain(|(it, _)| *it != sender);
         }
         let (&id, worker) = serving.swap_remove(free);

@@ -117,7 +117,7 @@ impl Server {
             tickets.push(job.delivery.ticket);
         }
         self.needs_poll = true;
-        for it in tickets.iter() {
+        for it in &tickets {
             self.send(it.connection, it.attempt, Body::Claim(repeats), now);
         }
     }

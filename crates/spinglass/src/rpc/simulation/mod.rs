@@ -73,7 +73,7 @@ fn steady(world: &mut World, count: usize, request: Option<(u64, bool)>) {
 fn a_dead_worker_fails_only_its_accepted_jobs_and_none_if_retry_is_enabled() {
     for (request, failures) in [(RETRY, 0..=0), (ONCE, 1..=3), (None, 1..=3)] {
         let mut world = World::new(1, &[0, 256, 256, 256, 256]);
-        for it in world.members.iter_mut() {
+        for it in &mut world.members {
             it.job_time = ms(12);
         }
         steady(&mut world, 500, request);
@@ -87,7 +87,7 @@ fn a_dead_worker_fails_only_its_accepted_jobs_and_none_if_retry_is_enabled() {
 #[test]
 fn a_worker_that_leaves_gracefully_causes_no_lost_or_duplicate_jobs() {
     let mut world = World::new(1, &[0, 256, 256]);
-    for it in world.members.iter_mut() {
+    for it in &mut world.members {
         it.job_time = ms(20);
     }
     steady(&mut world, 300, None);
@@ -181,7 +181,7 @@ fn packets_replayed_after_a_worker_restart_do_not_run_a_request_again() {
 #[test]
 fn a_request_that_may_have_run_does_not_fail_as_busy() {
     let mut world = World::new(1, &[0, 1, 1]);
-    for it in world.members.iter_mut() {
+    for it in &mut world.members {
         it.job_time = ms(5000);
     }
     let calls = [(); 2].map(|()| world.call(0, 1, RETRY));

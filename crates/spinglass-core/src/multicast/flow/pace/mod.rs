@@ -117,21 +117,21 @@ impl Pace {
 
     /// Records that messages are waiting for congested paths rather than for the rate limit.
     pub(in crate::multicast) fn block(&mut self, now: Instant) {
-        for finder in self.finder.iter_mut() {
+        if let Some(finder) = &mut self.finder {
             finder.block(now);
         }
     }
 
     /// Adds `bytes` to the published volume that flow control tracks.
     pub(in crate::multicast) fn published(&mut self, bytes: usize) {
-        for finder in self.finder.iter_mut() {
+        if let Some(finder) = &mut self.finder {
             finder.publish(bytes);
         }
     }
 
     /// Records whether messages are waiting for the rate limit at `now`.
     pub(in crate::multicast) fn hold(&mut self, now: Instant, waits: bool) {
-        for finder in self.finder.iter_mut() {
+        if let Some(finder) = &mut self.finder {
             finder.hold(now, waits);
         }
     }
@@ -186,7 +186,7 @@ impl Pace {
         arrival: Arrival,
         round: u32,
     ) {
-        for intake in self.intake.iter_mut() {
+        if let Some(intake) = &mut self.intake {
             intake.note(from, bytes, arrival, round);
         }
     }

@@ -169,7 +169,7 @@ impl Model {
     /// Restarts a simulated agent that has no subscribers, which discards its retained messages.
     pub(super) fn restart(&mut self, agent: usize) {
         self.log(format!("agent {agent} restarts"));
-        for it in self.published.iter_mut() {
+        for it in &mut self.published {
             it.retained_until_ms = 0;
         }
         self.network.restart(agent, (agent + 1) % self.agents);
@@ -306,7 +306,7 @@ impl Model {
     /// Checks that each subscriber got every required message in order, or a notice of its loss.
     /// Returns the number of required messages.
     pub(super) fn verify(mut self) -> Result<usize, String> {
-        for reader in self.readers.iter_mut() {
+        for reader in &mut self.readers {
             reader.read();
         }
         let verify = |(index, reader)| {

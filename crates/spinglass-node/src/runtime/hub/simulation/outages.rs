@@ -73,7 +73,7 @@ impl Outage {
             model.unsubscribe(0);
             model.run(quiet_ms);
         }
-        for it in self.readers.iter() {
+        for it in &self.readers {
             model.subscribe(Some(1), *it);
         }
         model.run(self.subscribed_ms);

@@ -339,7 +339,7 @@ impl Workload for Topics {
             subscribe("t/#".into());
         } else if chance(0.7) {
             topics.extend((0..dice::count(1, 6)).map(|_| dice::index(self.load.topics)));
-            for topic in topics.iter() {
+            for topic in &topics {
                 subscribe(name(*topic));
             }
         }
