@@ -269,11 +269,12 @@ def concurrent_large_writes(agent):
     for client in clients:
         client.sendall(b"x")
     assert b"200 OK" in {read_until(it, b"200 OK", b"16 MiB of writes") for it in clients}
+    assert agent.peak_mib() < 650
 
 
 def unread_key_watches(agent):
     agent.run("kv", "set", "large", given=b"\xff" * 1_000_000)
-    watch = b'{"request":"watch_from","prefix":"large"}\n'
+    watch = b'{"request":"watch_from","prefix":"large","reset":false}\n'
     answers = {read_until(agent.connect("socket", watch), b"ffff", OVER_BUDGET) for _ in range(130)}
     assert answers == {b"ffff", OVER_BUDGET}
 
