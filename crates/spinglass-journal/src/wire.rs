@@ -65,7 +65,7 @@ pub(crate) enum LeaderCall {
     Receipts { session: [u8; 8], after: ReceiptCursor },
     /// The first offset that is at most this old; without an age, the next one.
     Locate(Option<Duration>),
-    /// The offset after a page, then its entries. The page ends with the entry that reaches `bytes`.
+    /// The offset after a page, then its entries. The entry that reaches `bytes` is its last.
     Read { from: Offset, bytes: usize, filter: String, reader: Option<Reader> },
     /// The offset at which the reader continues. A new name begins at `from`.
     Open { reader: Reader, filter: String, from: Offset },

@@ -1,4 +1,4 @@
-//! Two agents under a steady mixed load for a week, in which no name is used twice unless it must be.
+//! Two agents under a steady mixed load for a week, with ever new clients, keys, items and topics.
 
 use std::future::poll_fn;
 use std::net::SocketAddr;
@@ -110,9 +110,9 @@ fn memory_levels_off_in_a_week_of_mixed_load() {
         kilobytes.push((allocated - simulation.disk_bytes() as i64) / 1000 / MACHINES as i64);
         println!("day {}: {} KB in each agent", day + 1, kilobytes[day]);
     }
-    // Histories and the store's log of changes fill within two days. A leak of 16 bytes for each
-    // step would exceed this.
-    let growth = kilobytes[6] - kilobytes[2];
+    // The store's log is full after four days. A leak of 16 bytes for each step of either agent
+    // would exceed this.
+    let growth = kilobytes[6] - kilobytes[4];
     println!("{{\"kilobytes\":{kilobytes:?},\"growth_kb\":{growth}}}");
     assert!(growth < 500, "{kilobytes:?}");
 }

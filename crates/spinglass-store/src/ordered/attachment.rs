@@ -63,7 +63,7 @@ impl Attachment {
     }
 }
 
-/// What a state machine has missed.
+/// The deliveries that a state machine has missed.
 #[derive(Default)]
 pub(super) struct Backlog {
     deliveries: Vec<Missed>,

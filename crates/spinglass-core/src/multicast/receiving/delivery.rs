@@ -1,9 +1,9 @@
 //! The seam between multicast and the layers above it.
 //!
 //! Multicast delivers the messages and gaps of each stream in their sender's order. Every topic has
-//! one [`Consumer`]: the application, or a [`InternalConsumer`] inside the node. The node hands a layer its
-//! events before the input that brought them ends. The layer decides what it passes to the
-//! application, in an order of its own.
+//! one [`Consumer`]: the application, or an [`InternalConsumer`], which is a layer of the node. The
+//! node hands a layer its events before the input that brought them ends. The layer decides what it
+//! passes to the application, in an order of its own.
 //!
 //! ```text
 //!  multicast ──push──┬────────────────────────────▶ application
