@@ -21,10 +21,10 @@ impl Node {
     /// use.
     pub fn topic(&mut self, text: &str) -> TopicId {
         let topic = TopicId::of_text(text, &mut *self.crypto);
-        if self.members.name_text(topic, text) {
-            if let Some(trust) = &mut self.trust {
-                trust.on_text();
-            }
+        if self.members.name_text(topic, text)
+            && let Some(trust) = &mut self.trust
+        {
+            trust.on_text();
         }
         topic
     }
