@@ -8,6 +8,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
+use super::frame::types::UNSIGNED;
 use super::members::record::MemberRecord;
 use super::multicast::digest::Solicit;
 use super::origin::Peer;
@@ -41,13 +42,13 @@ pub(crate) struct Envelope {
 }
 
 impl Envelope {
-    /// The destination and the frames, if the datagram needs nothing but these and the usual seal.
+    /// The destination and the frames of a connection's datagram that needs only the usual seal.
     pub(crate) fn plain_frames(&self) -> Option<(SocketAddr, &[u8])> {
         match self {
             Self {
                 route: Route { to: Some(to), port: None, epoch: None },
                 content: Content::Frames { bytes, asks: false },
-            } => Some((*to, bytes)),
+            } if bytes.first() == Some(&UNSIGNED) => Some((*to, bytes)),
             _ => None,
         }
     }
