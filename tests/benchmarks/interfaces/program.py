@@ -148,13 +148,13 @@ class Nats(Client):
         async def echo(message: Any) -> None:
             await message.respond(message.data)
 
-        async def tell(message: Any) -> None:
+        async def report(message: Any) -> None:
             await message.respond(b"%d" % self.count)
 
         await self.connection.subscribe("feed", cb=take)
         await self.connection.subscribe("work", "workers", cb=take)
         await self.connection.subscribe("echo", cb=echo)
-        await self.connection.subscribe("count", cb=tell)
+        await self.connection.subscribe("count", cb=report)
         await asyncio.Event().wait()
 
     async def journal(self, size: int) -> float:

@@ -69,7 +69,7 @@ pub(super) struct Backlog {
     deliveries: Vec<Missed>,
     bytes: usize,
     /// Whether no state machine can follow any more: deliveries were dropped, or another member
-    /// was told that this group has no state.
+    /// was sent an empty snapshot.
     is_void: bool,
 }
 
