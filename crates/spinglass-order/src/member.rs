@@ -31,7 +31,7 @@ const JOIN_DELAY_MAX: u32 = 16;
 /// ```
 /// use core::time::Duration;
 /// use spinglass_order::{
-///     Delivery, Incarnation, Input, Member, MemberId, MemberIncarnation, Settings,
+///     Incarnation, Input, LogEvent, Member, MemberId, MemberIncarnation, Settings,
 /// };
 /// use spinglass_order::message::Join;
 ///
@@ -45,8 +45,8 @@ const JOIN_DELAY_MAX: u32 = 16;
 ///     now = member.poll_timeout().unwrap();
 ///     member.handle_timeout(now);
 /// }
-/// assert!(matches!(member.poll_delivery(now), Some(Delivery::View(view)) if view.number == 1));
-/// assert!(matches!(member.poll_delivery(now), Some(Delivery::Run { .. })));
+/// assert!(matches!(member.poll_delivery(now), Some(LogEvent::View(view)) if view.number == 1));
+/// assert!(matches!(member.poll_delivery(now), Some(LogEvent::Run { .. })));
 /// ```
 #[derive(Debug)]
 pub struct Member {
