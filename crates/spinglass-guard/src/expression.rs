@@ -45,6 +45,8 @@ pub(crate) struct Expression {
     whole: Forms,
     /// Matches every beginning of a message that `whole` matches.
     beginning: Forms,
+    /// Matches every line that has such a message in it.
+    anywhere: Regex,
 }
 
 impl Expression {
@@ -60,7 +62,19 @@ impl Expression {
                 Some(atom) => format!(r"(?:{}|\z)", atom.as_str()),
                 None => token[0].to_owned(),
             });
-        Ok(Self { whole: Forms::new(&whole)?, beginning: Forms::new(&beginning)? })
+        let anywhere = TOKEN.replace_all(&whole, |token: &Captures<'_>| {
+            if is_assertion(&token[0]) { "(?:)".to_owned() } else { token[0].to_owned() }
+        });
+        Ok(Self {
+            whole: Forms::new(&whole)?,
+            beginning: Forms::new(&beginning)?,
+            anywhere: ascii::regex(&anywhere)?,
+        })
+    }
+
+    /// Whether a part of `line` may match. That is far quicker to tell than where its prefix ends.
+    pub(crate) fn may_match(&self, line: &str) -> bool {
+        self.anywhere.is_match(line)
     }
 
     /// Returns the address in `message`, if the expression matches it.
@@ -82,6 +96,11 @@ impl Expression {
         let other = &message[word.start()..];
         !std::ptr::eq(other, place) && leading_address(other, word.len()).is_some()
     }
+}
+
+/// Whether a token looks at what is beside a position, which a line's prefix would change.
+fn is_assertion(token: &str) -> bool {
+    matches!(token, "^" | "$" | r"\A" | r"\z" | r"\B" | r"\<" | r"\>") || token.starts_with(r"\b")
 }
 
 /// An anchored expression, compiled with greedy and with lazy repetition.
@@ -138,6 +157,8 @@ mod tests {
         let expression = Expression::new(text).unwrap();
         let message = r"éabc 12 abc ]a1x] (?{|\ 192.0.2.7:80";
         assert!(expression.find(message).unwrap().is_some());
+        assert!(expression.may_match(&format!("prefix{message}x")));
+        assert!(!expression.may_match(&message[2..]));
         for (end, _) in message.char_indices() {
             let beginning = &message[..end];
             assert!(expression.beginning.greedy.is_match(beginning), "{beginning}");

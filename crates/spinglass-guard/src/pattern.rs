@@ -189,6 +189,9 @@ impl Pattern {
     /// Matches `line` under every plausible split into log prefix and message. All matches must
     /// find the address at the same position, since a client can inject addresses.
     fn read_line(&self, line: &str, trusts_json: bool) -> Result<Option<(Match, Part)>, Skip> {
+        if !self.expressions.iter().any(|expression| expression.may_match(line)) {
+            return Ok(None);
+        }
         let mut readings = prefix::readings(line);
         readings.retain(|it| it.program.is_none_or(|program| self.accepts(program)));
         let (guesses, readings): (Vec<_>, Vec<_>) =
