@@ -4,6 +4,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 
+use spinglass::internal::client_budget;
 use spinglass::{Node, Store};
 
 use crate::attributes::UserAttributes;
@@ -47,13 +48,14 @@ impl Agent {
     #[must_use]
     pub fn new(node: Weak<Node>) -> Self {
         let (history, user_attributes, guard) = Default::default();
+        let budget = node.upgrade().map_or_default(|node| client_budget(&node));
         Self {
             node,
             store: None,
             registry: None,
             broker: None,
             history,
-            budget: Budget::default(),
+            budget,
             writes: WriteWindow::default(),
             user_attributes,
             guard,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -70,7 +70,6 @@ pub(crate) struct Link {
     is_holder: AtomicBool,
     closed: watch::Sender<bool>,
     sought: Mutex<BTreeMap<Id, Instant>>,
-    budget: OnceLock<Budget>,
 }
 
 impl Link {
@@ -81,16 +80,12 @@ impl Link {
     ) -> Self {
         let (own, closed) = (node.shared().id().0, watch::Sender::new(false));
         let (is_holder, sought) = (AtomicBool::new(false), Mutex::default());
-        Self { node, own, directory, local, is_holder, closed, sought, budget: OnceLock::new() }
-    }
-
-    pub(crate) fn charge_to(&self, budget: &Budget) {
-        self.budget.get_or_init(|| budget.clone());
+        Self { node, own, directory, local, is_holder, closed, sought }
     }
 
     /// The budget for the pages of this member's readers, if it is an agent.
     pub(crate) fn budget(&self) -> Option<&Budget> {
-        self.budget.get()
+        self.node.shared().budget.get()
     }
 
     pub(crate) fn accept_local_calls(&self) {

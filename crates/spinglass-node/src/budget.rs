@@ -9,23 +9,34 @@
 //! | three quarters | pages that readers fetch from histories and journals |
 //! | seven eighths | large charges |
 //! | all | small charges |
+//!
+//! No sum of limits can prove that an agent fits into its machine, since its own data and the
+//! allocator's waste vary. So the budget also follows the memory that the process really has left,
+//! as the memory alarm of `RabbitMQ` does: see [`Budget::fit`].
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use bytes::Bytes;
 
 /// A quarter of the 1 GiB in which an agent must fit. The rest is for its own data, the buffers of
 /// its connections, and the work in progress.
 const BYTES_MAX: usize = 256 << 20;
+/// The budget shrinks no further, so that the longest message can still be read and encoded.
+const BYTES_MIN: usize = 96 << 20;
 /// The size of a small charge. Each connection may also buffer this much without one.
 pub const SMALL_BYTES: usize = 64 << 10;
 
 /// The memory that all clients share. Clones share it.
 #[derive(Debug, Clone)]
-pub struct Budget {
-    used: Arc<AtomicUsize>,
-    bytes_max: usize,
+pub struct Budget(Arc<Counters>);
+
+#[derive(Debug)]
+struct Counters {
+    used: AtomicUsize,
+    size: AtomicUsize,
+    size_max: usize,
+    is_memory_short: AtomicBool,
 }
 
 /// A part of a budget, which is free again when this is dropped.
@@ -40,10 +51,10 @@ pub struct Charge {
 #[error(
     "the agent's {} MiB of memory for clients are in use: ask for less, close clients that do not \
      read, or try again later",
-    bytes_max >> 20
+    size >> 20
 )]
 pub struct OverBudget {
-    bytes_max: usize,
+    size: usize,
 }
 
 impl Default for Budget {
@@ -55,14 +66,38 @@ impl Default for Budget {
 impl Budget {
     /// Creates a budget of this size.
     #[must_use]
-    pub fn new(bytes_max: usize) -> Self {
-        Self { used: Arc::default(), bytes_max }
+    pub fn new(size: usize) -> Self {
+        Self(Arc::new(Counters {
+            used: AtomicUsize::new(0),
+            size: AtomicUsize::new(size),
+            size_max: size,
+            is_memory_short: AtomicBool::new(false),
+        }))
+    }
+
+    /// Resizes the budget, so that new charges do not take a process with `resident` bytes beyond
+    /// its `watermark`.
+    pub fn fit(&self, resident: usize, watermark: usize) {
+        let size = self.used().saturating_add(watermark).saturating_sub(resident);
+        self.0.size.store(size.max(BYTES_MIN).min(self.0.size_max), Ordering::Relaxed);
+        self.0.is_memory_short.store(resident >= watermark, Ordering::Relaxed);
+    }
+
+    /// Whether the process has reached its watermark. Memory that is not charged, since it is
+    /// shared or has a limit of its own, must then stop growing.
+    #[must_use]
+    pub fn is_memory_short(&self) -> bool {
+        self.0.is_memory_short.load(Ordering::Relaxed)
+    }
+
+    fn size(&self) -> usize {
+        self.0.size.load(Ordering::Relaxed)
     }
 
     /// The sum of all charges.
     #[must_use]
     pub fn used(&self) -> usize {
-        self.used.load(Ordering::Relaxed)
+        self.0.used.load(Ordering::Relaxed)
     }
 
     /// Returns a charge of nothing, which may grow.
@@ -96,7 +131,7 @@ impl Budget {
     /// next one.
     #[must_use]
     pub fn queue_share(&self) -> usize {
-        (self.bytes_max / 2).saturating_sub(self.used()).max(SMALL_BYTES)
+        (self.size() / 2).saturating_sub(self.used()).max(SMALL_BYTES)
     }
 }
 
@@ -106,8 +141,10 @@ impl Charge {
     /// # Errors
     /// It would grow, and does not fit. It then stays as it was.
     pub fn resize(&mut self, bytes: usize) -> Result<(), OverBudget> {
-        let bytes_max = self.budget.bytes_max;
-        self.resize_within(bytes, if bytes <= SMALL_BYTES { bytes_max } else { bytes_max / 8 * 7 })
+        // Large charges that exceed a shrunken budget must not lock the small ones out.
+        let limit =
+            if bytes <= SMALL_BYTES { self.budget.0.size_max } else { self.budget.size() / 8 * 7 };
+        self.resize_within(bytes, limit)
     }
 
     /// Like [`resize`](Self::resize), but leaves room for readers to finish their long messages.
@@ -115,18 +152,18 @@ impl Charge {
     /// # Errors
     /// As `resize`.
     pub fn resize_read(&mut self, bytes: usize) -> Result<(), OverBudget> {
-        self.resize_within(bytes, self.budget.bytes_max / 4 * 3)
+        self.resize_within(bytes, self.budget.size() / 4 * 3)
     }
 
     fn resize_within(&mut self, bytes: usize, limit: usize) -> Result<(), OverBudget> {
-        let Budget { used, bytes_max } = &self.budget;
         if bytes <= self.bytes {
             self.force(bytes);
             return Ok(());
         }
         let grown = |used: usize| used.checked_add(bytes - self.bytes).filter(|it| *it <= limit);
-        used.try_update(Ordering::Relaxed, Ordering::Relaxed, grown)
-            .map_err(|_| OverBudget { bytes_max: *bytes_max })?;
+        if self.budget.0.used.try_update(Ordering::Relaxed, Ordering::Relaxed, grown).is_err() {
+            return Err(OverBudget { size: self.budget.size() });
+        }
         self.bytes = bytes;
         Ok(())
     }
@@ -148,9 +185,9 @@ impl Charge {
     /// Changes the charge to `bytes`, for a holder that bounds itself.
     pub fn force(&mut self, bytes: usize) {
         if bytes > self.bytes {
-            self.budget.used.fetch_add(bytes - self.bytes, Ordering::Relaxed);
+            self.budget.0.used.fetch_add(bytes - self.bytes, Ordering::Relaxed);
         } else if bytes < self.bytes {
-            self.budget.used.fetch_sub(self.bytes - bytes, Ordering::Relaxed);
+            self.budget.0.used.fetch_sub(self.bytes - bytes, Ordering::Relaxed);
         }
         self.bytes = bytes;
     }
@@ -161,7 +198,9 @@ impl Charge {
         Bytes::from_owner(Charged { bytes, _charge: self })
     }
 
-    pub(crate) const fn budget(&self) -> &Budget {
+    /// The budget of which this is a part.
+    #[must_use]
+    pub const fn budget(&self) -> &Budget {
         &self.budget
     }
 }
@@ -201,5 +240,26 @@ mod tests {
         assert_eq!(budget.used(), 1);
         drop(large);
         assert_eq!(budget.used(), 0);
+    }
+
+    #[test]
+    fn the_budget_shrinks_near_the_watermark_and_grows_back() {
+        let budget = Budget::default();
+        let _held = budget.charge(100 << 20).unwrap();
+        budget.fit(484 << 20, 512 << 20);
+        assert!(!budget.is_memory_short());
+        assert!(budget.charge(12 << 20).is_ok());
+        let refusal = budget.charge(13 << 20).unwrap_err();
+        assert!(refusal.to_string().contains("128 MiB"), "{refusal}");
+
+        budget.fit(900 << 20, 512 << 20);
+        assert!(budget.is_memory_short());
+        assert!(budget.charge(SMALL_BYTES + 1).is_err());
+        assert!(budget.charge(SMALL_BYTES).is_ok());
+
+        budget.fit(150 << 20, 512 << 20);
+        assert!(!budget.is_memory_short());
+        assert!(budget.charge(124 << 20).is_ok());
+        assert!(budget.charge(125 << 20).is_err());
     }
 }

@@ -55,6 +55,18 @@ pub fn await_workers(gateway: &Gateway) {
     gateway.shared().rpc.await_workers();
 }
 
+/// Returns the memory for a node's clients. From now on, its journals and jobs are charged to it.
+#[must_use]
+pub fn client_budget(node: &Node) -> Budget {
+    node.shared().budget.get_or_init(Budget::default).clone()
+}
+
+/// Whether a gateway must stop taking more memory for its clients.
+#[must_use]
+pub fn is_memory_short(gateway: &Gateway) -> bool {
+    gateway.shared().is_memory_short()
+}
+
 /// Returns the names of the members that `node` has met.
 #[must_use]
 pub fn member_names(node: &Node) -> &MemberNames {

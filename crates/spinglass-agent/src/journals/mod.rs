@@ -37,9 +37,7 @@ impl Agent {
     /// The agent has no store, or is shutting down.
     pub fn journals(&self) -> Result<Journals> {
         self.store()?;
-        let journals = self.node()?.journals();
-        journals.charge_to(self.budget());
-        Ok(journals)
+        Ok(self.node()?.journals())
     }
 
     /// Awaits a call that needs the store.

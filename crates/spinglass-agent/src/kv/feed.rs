@@ -20,9 +20,11 @@ fn weight(key: &str, entry: Option<&Entry>) -> usize {
     ENTRY_OVERHEAD + key.len() + entry.map_or(0, |entry| entry.value.len())
 }
 
-/// The memory of a copy of these entries. Their values are shared with the store.
-fn memory<T>(entries: &[(String, T)]) -> usize {
-    size_of_val(entries) + entries.iter().map(|(key, _)| key.len()).sum::<usize>()
+/// The memory that an entry of a snapshot or a revision takes. Its value is shared with the store
+/// until that overwrites it, so it counts only while memory is short.
+fn memory(key: &str, entry: Option<&Entry>, budget: &Budget) -> usize {
+    let value = entry.filter(|_| budget.is_memory_short());
+    size_of::<(String, Entry)>() + key.len() + value.map_or(0, |entry| entry.value.len())
 }
 
 /// The entries of a snapshot in order, in small batches, none of which is empty.
@@ -33,7 +35,8 @@ pub fn batches(
     snapshot: Snapshot,
     budget: &Budget,
 ) -> Result<impl Stream<Item = Vec<EntryInfo>> + Send + use<>> {
-    let charge = budget.charge(memory(&snapshot.entries))?;
+    let sizes = snapshot.entries.iter().map(|(key, entry)| memory(key, Some(entry), budget));
+    let charge = budget.charge(sizes.sum())?;
     let state = (snapshot.entries.into_iter(), charge);
     Ok(stream::unfold(state, |(mut entries, charge)| async move {
         yield_now().await;
@@ -159,7 +162,7 @@ impl Feed {
             if let Some(revision) = self.revision {
                 return Ok(self.pop(revision));
             }
-            let (revision, changes, is_reset) =
+            let (revision, changes, is_reset): (_, Vec<_>, _) =
                 match self.watch.next().await.map_err(end_of_watch)? {
                     WatchEvent::Snapshot { snapshot, is_reset, .. } => {
                         let entries = snapshot.entries.into_iter();
@@ -169,7 +172,9 @@ impl Feed {
                     WatchEvent::Changes { revision, changes, .. } => (revision, changes, false),
                     _ => continue,
                 };
-            self.charge.resize_buffer(memory(&changes))?;
+            let budget = self.charge.budget();
+            let sizes = changes.iter().map(|(key, entry)| memory(key, entry.as_ref(), budget));
+            self.charge.resize_buffer(sizes.sum())?;
             (self.revision, self.pending) = (Some(revision), Vec::into_iter(changes));
             if std::mem::take(&mut self.must_reset) || is_reset {
                 return Ok(Update { kind: UpdateKind::Reset, resume: None });

@@ -8,6 +8,7 @@ pub(crate) mod facts;
 pub(crate) mod fleet;
 pub(crate) mod handlers;
 mod http_options;
+mod memory;
 mod mqtt;
 mod mqtt_options;
 pub(crate) mod notify;
@@ -112,6 +113,7 @@ impl AgentOptions {
         }
         tasks.spawn(keep_logging_with_names(subscribe(node), node.table()));
         tasks.spawn(allocator::keep_giving_back());
+        tasks.spawn(memory::watch(agent.clone()));
     }
 }
 

@@ -44,3 +44,8 @@ fn unfinished_messages_and_unread_values_stay_within_the_budget() {
 fn large_writes_values_and_jobs_stay_within_the_budget() {
     run_crowds(&["concurrent_large_writes", "unread_key_watches", "a_long_job_for_many_groups"]);
 }
+
+#[test]
+fn stalled_workers_and_all_limits_of_mqtt_stay_within_the_memory() {
+    run_crowds(&["stalled_workers_of_many_topics", "every_limit_of_mqtt_beside_a_full_budget"]);
+}

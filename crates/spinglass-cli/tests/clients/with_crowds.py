@@ -24,7 +24,7 @@ from waiting import HANG_LIMIT, wait
 PROGRAM = sys.argv[1]
 TOKEN = "a-token-of-the-test"
 CLIENTS = 1000
-OVER_BUDGET = b"256 MiB of memory for clients"
+OVER_BUDGET = b"MiB of memory for clients"
 LOGIN = b"\0\3\0\0user\0ada\0\0"
 ROWS = (
     "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 60) "
@@ -41,7 +41,8 @@ class Agent:
         words = ["prlimit", f"--data={1 << 30}", "--nofile=1024:", PROGRAM, "agent", "--json"]
         words += ["--socket", self.socket, "--data-dir", folder / "data"]
         words += ["--http-token", folder / "token"]
-        words += [f"--{door}=127.0.0.1:0" for door in ["bind", "http", "sql", "dns"]]
+        words += [f"--{door}=127.0.0.1:0" for door in ["bind", "http", "sql", "dns", "mqtt"]]
+        words += ["--mqtt-anonymous"]
         self.process = stack.enter_context(subprocess.Popen(words, stdout=subprocess.PIPE))
         stack.callback(self.process.kill)
         self.started = json.loads(self.process.stdout.readline())
@@ -291,6 +292,84 @@ def a_long_job_for_many_groups(agent):
         wait(lambda worker=worker: worker.recv(1, socket.MSG_PEEK))
     for worker in workers:
         assert json.loads(worker.makefile("rb").readline())["job"]["payload"] == payload.hex()
+
+
+def stalled_workers_of_many_topics(agent):
+    for topic in range(16):
+        offer = {"request": "serve", "topic": f"t{topic}", "queue": "g", "concurrency": 20}
+        read_until(agent.connect("socket", json.dumps(offer).encode() + b"\n"), b"begun")
+        agent.run("send", f"t{topic}", given=(b"x" * 4_000_000 + b"\n") * 10)
+    offer = {"request": "serve", "topic": "small", "queue": "g", "concurrency": 1}
+    worker = agent.connect("socket", json.dumps(offer).encode() + b"\n")
+    read_until(worker, b"begun")
+    agent.run("send", "small", "job")
+    read_until(worker, b"job".hex().encode())
+
+
+def mqtt_packet(kind, body):
+    head, rest = bytearray([kind]), len(body)
+    while rest > 127:
+        head.append(rest & 127 | 128)
+        rest >>= 7
+    return bytes([*head, rest]) + body
+
+
+def mqtt_text(text):
+    return struct.pack(">H", len(text)) + text.encode()
+
+
+def mqtt_answer(client):
+    """Returns the body of the next packet, which is empty if the agent has closed."""
+    with contextlib.suppress(ConnectionError):
+        length, shift, byte = 0, 0, client.recv(1) and client.recv(1)
+        while byte:
+            length, shift = length | (byte[0] & 127) << shift, shift + 7
+            if byte[0] < 128:
+                return client.makefile("rb", buffering=0).read(length)
+            byte = client.recv(1)
+    return b""
+
+
+def mqtt_client(agent, takes_in=4096):
+    login = mqtt_packet(0x10, mqtt_text("MQTT") + b"\5\2\0\0\0" + mqtt_text(""))
+    client = agent.connect("mqtt", login, takes_in)
+    assert mqtt_answer(client)[1] == 0
+    return client
+
+
+def mqtt_subscribe(client, filters):
+    """Returns whether all filters were accepted."""
+    client.sendall(mqtt_packet(0x82, b"\0\1\0" + b"".join(mqtt_text(it) + b"\0" for it in filters)))
+    return mqtt_answer(client)[-1] == 0
+
+
+def mqtt_publish(client, topic, payload, retain=False):
+    """Returns whether the message was accepted."""
+    client.sendall(mqtt_packet(0x32 | retain, mqtt_text(topic) + b"\0\1\0" + payload))
+    return mqtt_answer(client)[2:3] != b"\x97"
+
+
+def every_limit_of_mqtt_beside_a_full_budget(agent):
+    publisher, payload = mqtt_client(agent), bytes(1_000_000)
+    for number in range(70):
+        mqtt_publish(publisher, f"kept/{number}", payload, retain=True)
+    path = "/v1/sql?" + urllib.parse.urlencode({"sql": ROWS})
+    for _ in range(80):
+        read_until(agent.connect("http", head(path)), b"200 OK", OVER_BUDGET)
+    for number in range(20_000):
+        if number % 500 == 0:
+            subscriber = mqtt_client(agent)
+        filters = [f"{number}/{it}/{'level/' * 30}" for it in range(100)]
+        if not mqtt_subscribe(subscriber, filters):
+            break
+    for number in range(24):
+        assert mqtt_subscribe(mqtt_client(agent), [f"unread/{number}"])
+    for number in range(24 * 16):
+        mqtt_publish(publisher, f"unread/{number % 24}", payload)
+    reader = mqtt_client(agent)
+    assert mqtt_subscribe(reader, ["news"])
+    assert mqtt_publish(publisher, "news", b"still here")
+    assert mqtt_answer(reader).endswith(b"still here")
 
 
 _, files = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -23,7 +23,6 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
-use spinglass_node::budget::Budget;
 use spinglass_node::env;
 use spinglass_node::handle::NodeHandle;
 use spinglass_node::pubsub::topic::Dispatch;
@@ -79,12 +78,6 @@ impl Journals {
         let link = Arc::new(Link::new(node, Directory::new(store), calls));
         let (known, local) = (Known::new(Arc::clone(&link)), Mutex::new(Some(local)));
         Self(Arc::new(Inner { link, known, dispatch, local, holder: OnceLock::new() }))
-    }
-
-    /// Charges the pages of all readers of this node to a budget.
-    #[doc(hidden)]
-    pub fn charge_to(&self, budget: &Budget) {
-        self.0.link.charge_to(budget);
     }
 
     /// Lets this member store journals, as every agent does. Without a state file it has no effect.

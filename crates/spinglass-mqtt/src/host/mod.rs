@@ -30,7 +30,7 @@ use self::spool::SpoolFolder;
 use super::Limits;
 use super::alarms::{Alarms, Problem};
 use super::native::agent_id;
-use super::state::{Rules, State, TICK_MS};
+use super::state::{Memory, Rules, State, TICK_MS};
 use crate::error::StartError;
 use crate::protocol::records::SessionRecord;
 use crate::protocol::wire::{self, AgentId};
@@ -289,6 +289,8 @@ impl Host {
                 let (wall_ms, machine_ms) = (wall_ms(&self.gateway), unix_ms(env::wall()));
                 state.clock.epoch_ms = wall_ms.saturating_sub(state.clock.ms);
                 state.clock.correction_ms = wall_ms.cast_signed() - machine_ms.cast_signed();
+                let is_short = spinglass::internal::is_memory_short(&self.gateway);
+                state.own.memory = if is_short { Memory::Short } else { Memory::Plenty };
                 state.tick();
                 state.forget_records_before(oldest);
                 (std::mem::take(&mut state.reports.problems), state.clock.ms)

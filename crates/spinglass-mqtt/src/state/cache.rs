@@ -14,8 +14,9 @@ use crate::protocol::topic;
 use crate::protocol::trailer::Served;
 use crate::protocol::wire::{AgentId, MessageId, RunId, Stamp};
 
-/// The estimated memory overhead of a cached batch, in addition to its encoded bytes.
-const OVERHEAD_BYTES: usize = 256;
+/// The memory of a cached batch beside its encoded bytes: its entry in a tree whose nodes are half
+/// full, its place in the order of arrival, and the headers of its allocations.
+const OVERHEAD_BYTES: usize = 2 * size_of::<(MessageId, Batch)>() + 192;
 /// The least budget for batches that were read again, so that their readers make progress.
 const REREAD_BYTES_MIN: usize = 8 << 20;
 

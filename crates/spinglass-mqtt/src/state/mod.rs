@@ -68,7 +68,7 @@ use self::streams::Inbound;
 use self::wills::Wills;
 use super::alarms::Problem;
 use super::log::Record;
-use super::{BrokerStats, ClientInfo, Limits, Message};
+use super::{BrokerStats, ClientInfo, Limits, Message, Refusal};
 use crate::protocol::wire::{AgentId, Envelope, RunId, Stamp};
 
 /// The interval at which the host calls [`State::tick`].
@@ -102,7 +102,19 @@ pub(super) struct OwnStatus {
     /// Whether the initial sync of replicated items is still running, so that a missing item may
     /// just not have arrived yet.
     pub(super) is_fetching: bool,
+    pub(super) memory: Memory,
 }
+
+/// Whether the agent's process has memory to spare. The broker's own limits add up to more than a
+/// small machine has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Memory {
+    Plenty,
+    Short,
+}
+
+/// The refusal of a request that would take memory while that is short.
+const MEMORY_SHORT: Refusal = Refusal::Quota("the agent's memory (half of its limit)");
 
 /// The broker's statistics, problems and gaps, for its operator and its clients.
 #[derive(Debug, Default)]
@@ -163,6 +175,7 @@ impl State {
                 is_durable: true,
                 is_stopping: false,
                 is_fetching: false,
+                memory: Memory::Plenty,
             },
             reports: Reports {
                 stats: BrokerStats { agents: 1, ..BrokerStats::default() },

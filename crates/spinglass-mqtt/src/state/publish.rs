@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::order::Author;
 use super::queue::{Held, Queued};
 use super::sessions::{Link, Session};
-use super::{Reports, Rules, State};
+use super::{MEMORY_SHORT, Memory, Reports, Rules, State};
 use crate::alarms::Problem;
 use crate::protocol::topic::{self, NAME_BYTES_MAX};
 use crate::protocol::wire::{Cause, ClientKey, Envelope, MessageId, Version};
@@ -14,6 +14,10 @@ use crate::{Message, Refusal, Rights};
 /// The outbox size above which publishing is refused. Backpressure normally stops publishers long
 /// before.
 pub(super) const OUTBOX_BYTES_MAX: u64 = 128 << 20;
+/// The same while memory is short.
+const OUTBOX_BYTES_SHORT: u64 = 32 << 20;
+/// While memory is short, a retained value may still be updated by one that is this much longer.
+const SLACK_BYTES: usize = 64;
 /// The extra delay before resending a retained message to subscribers while catch-up is running,
 /// since that may still bring the live copy.
 const CATCH_UP_DELAY_MS: u64 = 20_000;
@@ -110,6 +114,9 @@ impl State {
         if self.outbox.unsent_bytes() > OUTBOX_BYTES_MAX {
             return Err(Refusal::Quota("messages that wait for the network (128 MiB)"));
         }
+        if self.own.memory == Memory::Short && self.outbox.unsent_bytes() > OUTBOX_BYTES_SHORT {
+            return Err(MEMORY_SHORT);
+        }
         let author = Author { client: link.client, connection: session.connected };
         let author = link.has_own_id.then_some(author);
         if author.is_some_and(|it| self.order.publishers.has_reconnected(it, &self.clock)) {
@@ -161,6 +168,11 @@ impl State {
         if let Err(refusal) = self.retained.check_room(message, 1) {
             self.reports.problems.insert(Problem::RetainedFull, message.topic.to_string());
             return Err(refusal);
+        }
+        let old_bytes = self.retained.get(&message.topic).map_or(0, |old| old.message.bytes());
+        let grows = !message.payload.is_empty() && message.bytes() > old_bytes + SLACK_BYTES;
+        if grows && self.own.memory == Memory::Short {
+            return Err(MEMORY_SHORT);
         }
         self.charge_retained(client, message)
     }

@@ -14,11 +14,11 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use spinglass::gateway::Reader;
 
-use super::State;
 use super::account::{Account, Charge};
 use super::catch_up::{BACKOFF_TICKS_MAX, PATIENCE_TICKS};
 use super::queue::{Numbering, QUEUE_BYTES_MAX, Queued, Stored};
 use super::sessions::Session;
+use super::{Memory, State};
 use crate::alarms::Problem;
 use crate::protocol::codec::Codec as _;
 use crate::protocol::records::{Chunk, Entry, QueueChange, SessionRecord};
@@ -261,7 +261,8 @@ impl State {
 
     /// Turns what the queues have too much into chunks. Call it before each save of the sessions.
     pub(crate) fn spill(&mut self) {
-        let is_pressed = self.sessions.memory().total() > PRESSURE_BYTES;
+        let is_pressed =
+            self.sessions.memory().total() > PRESSURE_BYTES || self.own.memory == Memory::Short;
         let kept_bytes = |session: &Session| match (is_pressed, &session.link) {
             (false, _) => QUEUE_BYTES_MAX,
             (true, Some(_)) => PRESSED_KEPT_BYTES,

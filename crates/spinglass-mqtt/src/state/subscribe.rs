@@ -9,7 +9,7 @@ use spinglass::rpc::Worker;
 use super::queue::Source;
 use super::sessions::{Link, Session};
 use super::shares::{SPREAD_MS, Share};
-use super::{Rules, State};
+use super::{MEMORY_SHORT, Memory, Rules, State};
 use crate::protocol::replica::Filters;
 use crate::protocol::topic::{self, NAME_BYTES_MAX};
 use crate::protocol::wire::ClientKey;
@@ -106,6 +106,8 @@ impl State {
             return Err(Refusal::Quota("subscriptions of a session (--mqtt-max-subscriptions)"));
         } else if count >= SUBSCRIPTIONS_MIN && self.routing.index_bytes() > INDEX_BYTES_MAX {
             return Err(Refusal::Quota("all subscriptions (256 MiB)"));
+        } else if count > 0 && self.own.memory == Memory::Short {
+            return Err(MEMORY_SHORT);
         } else if topic::split_share(filter).0.is_some() {
             self.check_room_for_share(filter)?;
             let name = "a user's shared subscriptions (max_shared_subscriptions)";

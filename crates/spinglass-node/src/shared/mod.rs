@@ -7,7 +7,7 @@ use std::ops::Deref;
 use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use spinglass_core::{Driver, MemberId, Node as CoreNode, Now};
@@ -15,6 +15,7 @@ use spinglass_crypto::SigningKey;
 use tokio::sync::oneshot;
 
 use self::seeds::Seeds;
+use crate::budget::Budget;
 use crate::connection::Connections;
 use crate::delivery::causes::Causes;
 use crate::delivery::subscription::Limits;
@@ -64,6 +65,8 @@ pub struct Shared {
     pub path_question: AssertUnwindSafe<tokio::sync::Mutex<()>>,
     /// Reliable connections to other members.
     pub connections: Arc<Connections>,
+    /// The memory for the clients of an agent. A program's own node has no such limit.
+    pub budget: OnceLock<Budget>,
 }
 
 impl Deref for Shared {
@@ -75,6 +78,11 @@ impl Deref for Shared {
 }
 
 impl Shared {
+    /// Whether this is an agent whose process has reached its watermark of memory.
+    pub fn is_memory_short(&self) -> bool {
+        self.budget.get().is_some_and(Budget::is_memory_short)
+    }
+
     /// This member's id: the hash of its public signing key.
     pub fn id(&self) -> MemberId {
         let key = self.signer.public_key();

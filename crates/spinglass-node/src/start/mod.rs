@@ -305,6 +305,7 @@ impl Settings {
             rejoin_users: Arc::default(),
             path_question: Default::default(),
             connections: Connections::new(clock, env::random()),
+            budget: std::sync::OnceLock::new(),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
         let shared = Arc::new(shared);

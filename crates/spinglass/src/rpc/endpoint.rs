@@ -6,6 +6,7 @@ use bytes::Bytes;
 use spinglass_core::rules::Action;
 use spinglass_core::transport::Rtt;
 use spinglass_core::{Instant, MemberId, Prng};
+use spinglass_node::budget::Budget;
 
 use super::announcement::Announcements;
 use super::channel::Channel;
@@ -30,6 +31,8 @@ pub(super) struct Cx<'a> {
     /// Returns the bytes that congestion control now allows to a member, given the connection's
     /// unacknowledged bytes.
     pub(super) room: &'a dyn Fn(Remote, usize) -> usize,
+    /// The memory that the jobs at this member's workers share with an agent's other clients.
+    pub(super) budget: Option<&'a Budget>,
     /// Set if congestion control blocked a send. The node's task then polls again when capacity may
     /// be available.
     pub(super) is_blocked: bool,

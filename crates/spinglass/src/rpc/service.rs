@@ -226,7 +226,7 @@ impl Service {
         let mut state = shared.rpc.lock();
         let is_review = now.monotonic >= state.review_at;
         Self::refresh(shared, &mut state, driver, now.monotonic);
-        state.move_jobs(is_review, now.monotonic);
+        state.move_jobs(shared, is_review, now.monotonic);
         let node = driver.node();
         let allows = |member, action: &Action<'_>| node.allows(member, action) == Some(true);
         let room = |(member, address), in_flight| match member == node.id() {
@@ -241,6 +241,7 @@ impl Service {
             is_member: &|member| node.members().any(|it| it.id == member),
             rtt: &|member| node.rtt(member),
             room: &room,
+            budget: shared.budget.get(),
             is_blocked: false,
             out: Vec::new(),
         };
@@ -271,7 +272,7 @@ impl Service {
             });
         }
         state.notify(shared);
-        state.move_jobs(false, cx.now);
+        state.move_jobs(shared, false, cx.now);
         shared.rpc.request_round(&mut state.jobs, cx.now);
         let (due, out) = (state.due, cx.out);
         if is_review {
@@ -378,12 +379,12 @@ impl State {
     }
 
     /// Passes messages to their groups, jobs to the client, and old ones to their failed lists.
-    fn move_jobs(&mut self, is_review: bool, now: Instant) {
+    fn move_jobs(&mut self, shared: &Shared, is_review: bool, now: Instant) {
         let Self { jobs, discovery, endpoint: Endpoint { client, .. }, .. } = self;
         let knows_far = !discovery.has_far_queues || discovery.knows_far(now);
         client.wants_far |= !knows_far && jobs.has_unrouted();
         self.is_changed |= jobs.route_all(client, !self.is_starting && knows_far);
-        self.is_changed |= jobs.feed(client, now);
+        self.is_changed |= jobs.feed(client, shared.is_memory_short(), now);
         if is_review && !self.is_starting {
             jobs.expire(client, now);
         }

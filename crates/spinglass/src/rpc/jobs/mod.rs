@@ -249,8 +249,14 @@ impl Jobs {
         routed > 0
     }
 
-    /// Turns unread jobs into calls, as far as workers need them. Returns whether it has.
-    pub(super) fn feed(&mut self, client: &mut Client, now: Instant) -> bool {
+    /// Turns unread jobs into calls, as far as workers need them. Returns whether it has. While
+    /// memory is short, each queue has one call, and its other jobs stay on disk.
+    pub(super) fn feed(
+        &mut self,
+        client: &mut Client,
+        is_memory_short: bool,
+        now: Instant,
+    ) -> bool {
         let before = self.calls.len();
         for (entry, queue) in &mut self.queues {
             while self.phase == Phase::Running
@@ -264,6 +270,9 @@ impl Jobs {
                 queue.is_staffed = waiting.is_some();
                 client.wants_far |= waiting.is_none();
                 if waiting.is_none_or(|waiting| waiting >= WAITING_MAX) || !queue.may_offer() {
+                    break;
+                }
+                if is_memory_short && queue.active().next().is_some() {
                     break;
                 }
                 let Some((job, progress)) = queue.take() else { break };

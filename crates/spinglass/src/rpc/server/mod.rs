@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use spinglass_core::rules::Action;
 use spinglass_core::{Draft, Instant, MemberId, Prng};
+use spinglass_node::budget::{Budget, Charge};
 
 use self::runs::{JobKey, Route, Runs};
 pub(super) use self::worker::WorkerTerms;
@@ -319,7 +320,7 @@ impl Server {
         &mut self,
         connection: ConnectionId,
         attempt: u64,
-        work: Work,
+        mut work: Work,
         timeout_ms: u64,
         cx: &Cx<'_>,
     ) -> Body {
@@ -354,6 +355,12 @@ impl Server {
             it.refused.retain(|(it, _)| *it != sender);
         }
         let (&id, worker) = serving.swap_remove(free);
+        if let Some(budget) = cx.budget {
+            let Some(charge) = charge_for(&work, worker, budget) else {
+                return Body::Ended(Outcome::Busy);
+            };
+            work.content.payload = charge.attach(work.content.payload);
+        }
         let timeout = Duration::from_millis(timeout_ms).min(TIMEOUT_MAX);
         let deadline = (timeout_ms > 0).then(|| cx.now + timeout);
         self.accepted += 1;
@@ -435,5 +442,18 @@ impl Server {
                 self.connections.remove(&id);
             }
         }
+    }
+}
+
+/// Charges a job to an agent's budget for clients. A worker's further jobs can wait at their
+/// senders, so they get only the share of a queue.
+fn charge_for(work: &Work, worker: &Worker, budget: &Budget) -> Option<Charge> {
+    let bytes = work.content.bytes();
+    if worker.load() == 0 {
+        budget.charge_buffer(bytes).ok()
+    } else if bytes <= budget.queue_share() {
+        budget.charge(bytes).ok()
+    } else {
+        None
     }
 }

@@ -222,6 +222,7 @@ impl World {
             is_member: &|_| !self.are_others_gone,
             rtt: &|_| None,
             room: &|_, in_flight| if is_blocked { 0 } else { ROOM_BYTES.saturating_sub(in_flight) },
+            budget: None,
             is_blocked: false,
             out: Vec::new(),
         };
