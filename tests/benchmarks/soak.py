@@ -23,11 +23,15 @@ from usage import megabytes
 STEPS_PER_SECOND = 50
 SAMPLES = 12
 KEYS = 10_000
+# With this size, MQTT's caches are full after about 65,000 steps, as the store's log is. Whatever
+# grows in the rest of an hour is a leak.
+STATUS = b"x" * 1000
 
 
 def packet(kind: int, *fields: bytes) -> bytes:
     body = b"".join(fields)
-    return bytes([kind, len(body)]) + body
+    high, low = divmod(len(body), 128)
+    return bytes([kind, low | 128, high] if high else [kind, low]) + body
 
 
 def text(words: str) -> bytes:
@@ -40,7 +44,7 @@ def visit(rig: Rig, step: int) -> None:
         device.sendall(packet(0x10, text("MQTT"), b"\4\2\0\0", text(f"device{step}")))
         load.read_bytes(device, 4)
         device.sendall(packet(0x82, b"\0\1", text(f"commands/{step}"), b"\0"))
-        device.sendall(packet(0x33, text(f"status/{step % KEYS}"), b"\0\2", b"x" * 100))
+        device.sendall(packet(0x33, text(f"status/{step % KEYS}"), b"\0\2", STATUS))
         load.read_bytes(device, 9)
         device.sendall(packet(0xE0))
 

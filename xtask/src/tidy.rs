@@ -82,6 +82,7 @@ const EDGES: &[(&str, &[&str])] = &[
     ),
     ("spinglass-demo", &["spinglass", "spinglass-cli-common", "spinglass-crypto"]),
     ("spinglass-guard", &["spinglass", "spinglass-agent"]),
+    ("spinglass-bench", &["spinglass"]),
     ("spinglass-simtest", &[]),
     ("spinglass-features", &[]),
     ("xtask", &[TESTBED]),

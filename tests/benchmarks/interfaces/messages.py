@@ -140,6 +140,13 @@ def journal_by_command(rig: Rig, size: int) -> float:
     return send_lines(rig, f"kept{size} --ack quorum", size, count_for(size), [])
 
 
+def ordered_by_command(rig: Rig, size: int) -> float:
+    topic, count = f"trades{size}", count_for(size) // 4
+    rig.agents[0].run(f"journal set {topic}")
+    readers = [it.command(f"recv --ordered {topic} --count {count}") for it in rig.agents[1:]]
+    return send_lines(rig, f"--ordered {topic}", size, count, readers)
+
+
 def journal_by_http(rig: Rig, size: int) -> float:
     rig.agents[0].run("journal set receipts")
     return load.http(rig, 0, "POST /v1/topics/receipts?ack=quorum", "x" * size)

@@ -89,6 +89,11 @@ class Rig:
         script = Path(__file__).with_name("program.py")
         return [sys.executable, "-B", str(script), str(self.key), *map(str, words)]
 
+    def rust(self, *words: str | int) -> list[str]:
+        """The command for `spinglass-bench`."""
+        program = self.program.with_name("spinglass-bench")
+        return [str(program), str(self.key), ADDRESSES[0], *map(str, words)]
+
     def connect(self, machine: int, port: int) -> socket.socket:
         with self.machines[machine].inside():
             connection = socket.create_connection(("127.0.0.1", port), HANG_LIMIT)

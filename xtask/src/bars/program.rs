@@ -50,6 +50,7 @@ impl Build {
             Self::Release => {
                 let mut command = cargo(&["build", "--release", "-p", "spinglass-cli"]);
                 command.args(["-p", "spinglass-python", "-p", "spinglass-testbed"]);
+                command.args(["-p", "spinglass-bench"]);
                 command
             }
             Self::Tests => Profile::Dev.programs(),
