@@ -20,7 +20,7 @@ from interfaces.rig import HTTP_PORT, MQTT_PORT, TOKEN, Rig
 from interfaces.state import caller
 from usage import megabytes
 
-STEPS_PER_SECOND = 50
+STEPS_PER_SECOND = 30
 SAMPLES = 12
 KEYS = 10_000
 # With this size, MQTT's caches are full after about 65,000 steps, as the store's log is. Whatever
