@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use spinglass::rpc::{Reply, RpcError, SERVED_MAX};
-use spinglass::{Draft, JsonPayload as _, MESSAGE_BYTES_MAX, Node};
+use spinglass::{Draft, JsonPayload as _, MESSAGE_BYTES_MAX, Node, Value};
 use spinglass_testbed::{HANG_LIMIT, patiently, wait_until};
 use tokio::time::sleep;
 
@@ -154,6 +154,33 @@ async fn the_maximum_number_of_workers_can_be_advertised_along_with_topics_and_a
     assert!(matches!(nodes[1].topic("more").serve().await, Err(RpcError::Invalid(_))));
     once_served(&nodes[0], "w23").await.unwrap();
     assert_eq!(nodes[1].topic("more").request("").await, Err(RpcError::NoResponders));
+}
+
+#[tokio::test]
+async fn the_notices_of_groups_without_workers_make_room_for_those_workers() {
+    let nodes = members(1, |_, builder| builder).await;
+    let (node, table) = (&nodes[0], nodes[0].table());
+    let serve = async |number: usize| node.topic(&format!("t{number}")).subscribe_queue("g").await;
+    let mut workers = Vec::new();
+    for number in 0..8 {
+        workers.push(serve(number).await.unwrap());
+    }
+    drop(workers);
+    let region = table.region().await.unwrap();
+    wait_until("the row shows all notices", async || {
+        let zone = table.zone(&region).await.unwrap();
+        matches!(zone.rows[0].row.get("&backlog"), Some(Value::Bytes(it)) if it.len() > 8 * 16 + 16)
+    })
+    .await;
+    for length in (0..1000).rev() {
+        if table.set("filler", "x".repeat(length)).await.is_ok() {
+            break;
+        }
+    }
+    let mut workers = Vec::new();
+    for number in 0..8 {
+        workers.push(serve(number).await.unwrap());
+    }
 }
 
 #[tokio::test]

@@ -124,4 +124,14 @@ impl State {
         self.shown_backlog = value;
         self.update_marker(shared);
     }
+
+    /// Frees the room that the notices take in the row. The next review shows them if they fit.
+    pub(super) fn hide_notices(&mut self, driver: &mut Driver, now: Now) {
+        let has_saved_jobs = self.jobs.has_news(BACKLOG_AGE) && self.jobs.has_saved_jobs();
+        let value = Backlog::encode(driver.node().id(), has_saved_jobs, &[]);
+        let attribute = Name::new(BACKLOG_ATTRIBUTE).map(|name| (name, value.clone()));
+        if driver.set_attributes(now, attribute.as_slice()).is_ok() {
+            (self.shown_backlog, self.has_notices) = (value, false);
+        }
+    }
 }

@@ -213,11 +213,22 @@ fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), 
     }
     let attribute =
         Name::new(ATTRIBUTE).map(|name| (name, Advert::encode(driver.node().id(), &entries)));
-    driver.set_attributes(now, attribute.as_slice()).map_err(|error| match error {
+    let mut written = driver.set_attributes(now, attribute.as_slice());
+    if matches!(written, Err(SetError::TooLarge { .. })) && state.has_notices {
+        // Otherwise the notices of groups without workers would keep those very workers out.
+        state.hide_notices(driver, now);
+        written = driver.set_attributes(now, attribute.as_slice());
+    }
+    written.map_err(|error| match error {
         SetError::Denied(_) => {
             RpcError::Denied(format!("write {ATTRIBUTE} in {}", driver.node().table().region()))
         }
         SetError::Closed => RpcError::Closed,
+        SetError::TooLarge { .. } => RpcError::Invalid(format!(
+            "this member's row has no room for a worker beside those of {} other topics and queue \
+             groups: serve a pattern, or set fewer attributes",
+            entries.len().saturating_sub(1)
+        )),
         error => RpcError::Invalid(format!("the worker cannot be announced: {error}")),
     })?;
     if state.is_serving == entries.is_empty() {
