@@ -2,14 +2,16 @@
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::{Duration, SystemTime};
+use std::{fmt, io};
 
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value as Json};
 pub use spinglass::internal::to_json;
 use spinglass::{Row, Value};
+
+use crate::budget::SMALL_BYTES;
 
 /// The error for JSON that cannot be converted to a table value, such as an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -112,31 +114,88 @@ impl TryFrom<String> for PublishTime {
     }
 }
 
-/// A message for JSON output: the fields of its metadata, followed by its payload as `text`, or as
-/// `hex` if it is not UTF-8.
+/// A message for a command's JSON output: the fields of its metadata, followed by its payload as
+/// `text`, and also as `hex` if it is not UTF-8.
 #[doc(hidden)]
 #[derive(Debug, Serialize)]
 pub struct MessageJson<'a, Metadata> {
     #[serde(flatten)]
     metadata: Metadata,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    text: Option<Cow<'a, str>>,
+    text: Cow<'a, str>,
     #[serde(skip_serializing_if = "Option::is_none")]
     hex: Option<String>,
 }
 
 impl<'a, Metadata> MessageJson<'a, Metadata> {
-    /// Encodes a message for the HTTP API, where it has either `text` or `hex`.
-    pub fn for_http(metadata: Metadata, payload: &'a [u8]) -> Self {
-        let text = str::from_utf8(payload).ok().map(Cow::Borrowed);
-        Self { metadata, hex: text.is_none().then(|| const_hex::encode(payload)), text }
-    }
-
     /// Encodes a message for `recv --json`, where it always has `text`, with replacement characters
     /// for invalid UTF-8.
     pub fn for_command(metadata: Metadata, payload: &'a [u8]) -> Self {
-        let mut message = Self::for_http(metadata, payload);
-        message.text.get_or_insert_with(|| String::from_utf8_lossy(payload));
-        message
+        let hex = str::from_utf8(payload).is_err().then(|| const_hex::encode(payload));
+        Self { metadata, text: String::from_utf8_lossy(payload), hex }
+    }
+}
+
+/// Adds a payload to a message's object for the HTTP API, where it has either `text` or `hex`.
+#[doc(hidden)]
+#[must_use]
+pub fn with_payload(mut object: Json, payload: &[u8]) -> Json {
+    match str::from_utf8(payload) {
+        Ok(text) => object["text"] = text.into(),
+        Err(_) => object["hex"] = const_hex::encode(payload).into(),
+    }
+    object
+}
+
+/// Encodes `value` between two texts. A long result is measured first, and gets exactly its size.
+/// A buffer that grew by doubling would take up to twice the memory that the budget counts.
+///
+/// # Errors
+/// `value` has no form in JSON.
+#[doc(hidden)]
+pub fn encode_between(before: &str, value: &impl Serialize, after: &str) -> io::Result<String> {
+    let mut first = FirstPass { start: before.into(), bytes: before.len() };
+    serde_json::to_writer(&mut first, value)?;
+    let mut text = first.start;
+    if text.len() < first.bytes {
+        text = Vec::with_capacity(first.bytes + after.len());
+        text.extend(before.as_bytes());
+        serde_json::to_writer(&mut text, value)?;
+    }
+    text.extend(after.as_bytes());
+    String::from_utf8(text).map_err(io::Error::other)
+}
+
+/// Counts all bytes, and keeps them while they are few.
+struct FirstPass {
+    start: Vec<u8>,
+    bytes: usize,
+}
+
+impl io::Write for FirstPass {
+    fn write(&mut self, part: &[u8]) -> io::Result<usize> {
+        self.bytes += part.len();
+        if self.bytes <= SMALL_BYTES {
+            self.start.extend(part);
+        }
+        Ok(part.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn json_of_any_length_is_whole_and_a_long_one_has_no_spare_capacity() {
+        for length in [0, SMALL_BYTES - 8, SMALL_BYTES - 7, SMALL_BYTES - 6, 5 * SMALL_BYTES] {
+            let value = Json::from(["é\n".into(), "x".repeat(length)]);
+            let text = encode_between("<", &value, ">").unwrap();
+            assert_eq!(text, format!("<{value}>"));
+            assert!(length <= SMALL_BYTES || text.capacity() == text.len());
+        }
     }
 }

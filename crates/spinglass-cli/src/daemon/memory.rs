@@ -11,6 +11,9 @@ const ALARM: &str = "memory_short";
 /// Clients fill no more than this in a millisecond. So the next sample can wait until they might
 /// have reached the watermark, and an agent with much room hardly wakes up.
 const FILL_BYTES_PER_MS: u64 = 2 << 20;
+/// The part of the memory beyond the watermark that is charged. It uses up the least budget, and
+/// leaves room for small charges.
+const EXCESS_MAX: u64 = 96 << 20;
 const INTERVAL_MIN: Duration = Duration::from_millis(50);
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 
@@ -39,7 +42,9 @@ impl Gauge {
     /// The least of the machine's memory, the control group's limit and the process's own.
     fn limit(&mut self) -> u64 {
         let group = self.process().and_then(Process::cgroup_limits).map(|it| it.total_memory);
-        let limits = [group, getrlimit(Resource::Data).current, Some(self.system.total_memory())];
+        // This one also counts the pages that the allocator has mapped, but not filled.
+        let own = getrlimit(Resource::Data).current.map(|bytes| bytes / 8 * 7);
+        let limits = [group, own, Some(self.system.total_memory())];
         limits.into_iter().flatten().filter(|bytes| *bytes > 0).min().unwrap_or(u64::MAX)
     }
 }
@@ -50,15 +55,21 @@ pub(super) async fn watch(agent: Agent) {
     let limit = gauge.limit();
     // The other half is for what is under way or cannot be refused, and for the allocator's waste.
     let watermark = limit / 2;
+    let (mut excess, mut has_alarm) = (agent.budget().account(), false);
     while let Some(resident) = gauge.process().map(Process::memory) {
         let Ok(node) = agent.node() else { return };
-        let budget = agent.budget();
-        let was_short = budget.is_memory_short();
-        budget.fit(as_size(resident), as_size(watermark));
-        match (was_short, budget.is_memory_short()) {
-            (false, true) => node.raise_alarm(alarm(limit)),
-            (true, false) => node.clear_alarm(ALARM),
-            _ => (),
+        // A message is no longer charged once it is published, though it may stay in memory. So
+        // a steady flow through even the least budget would fill the process.
+        excess.release();
+        agent.budget().fit(as_size(resident), as_size(watermark));
+        excess.force(as_size(resident.saturating_sub(watermark).min(EXCESS_MAX)));
+        if !has_alarm && resident >= watermark {
+            node.raise_alarm(alarm(limit));
+            has_alarm = true;
+        } else if has_alarm && resident < watermark / 8 * 7 {
+            // Only well below the watermark, around which a busy agent's memory swings.
+            node.clear_alarm(ALARM);
+            has_alarm = false;
         }
         drop(node);
         let room_for = watermark.saturating_sub(resident) / FILL_BYTES_PER_MS;

@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::json;
 use spinglass::{Filter, JournalError, JournalEvent, JournalGap, JournalMessage, JournalReader};
 use spinglass_agent::journals::JournalInfo;
-use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
+use spinglass_agent::json::{PublishTime, row_to_json, with_payload};
 use tokio::sync::OwnedSemaphorePermit;
 
 use super::auth::Authenticated;
@@ -106,7 +106,7 @@ impl JournalStream {
                 if self.only.as_ref().is_none_or(|it| it.matches(&message.headers)) =>
             {
                 let frame = match self.is_json {
-                    true => SseEvent::message(&as_json(message)),
+                    true => SseEvent::json(&as_json(message)),
                     false => SseEvent::payload(&message.payload),
                 };
                 [Some(frame.with_id(&id)), None]
@@ -132,7 +132,7 @@ impl JournalStream {
     }
 }
 
-fn as_json(message: &JournalMessage) -> String {
+fn as_json(message: &JournalMessage) -> serde_json::Value {
     let metadata = json!({
         "offset": message.offset,
         "topic": &*message.topic,
@@ -140,5 +140,5 @@ fn as_json(message: &JournalMessage) -> String {
         "time": PublishTime::at(message.published_ms),
         "headers": row_to_json(&message.headers),
     });
-    json!(MessageJson::for_http(metadata, &message.payload)).to_string()
+    with_payload(metadata, &message.payload)
 }

@@ -11,8 +11,9 @@ use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
 use futures_util::stream::{self, Stream};
 use futures_util::{FutureExt as _, StreamExt as _};
-use serde_json::json;
+use serde_json::{Value as Json, json};
 use spinglass_agent::budget::OverBudget;
+use spinglass_agent::json::encode_between;
 use tokio::time::timeout;
 
 use crate::listener::UNSENT_BYTES_MAX;
@@ -35,11 +36,26 @@ impl SseEvent {
     /// Creates a server-sent event of the default type, which browsers pass to `onmessage`. `data`
     /// must not contain a carriage return, which clients read as a line end.
     pub(super) fn message(data: &str) -> Self {
-        let mut text = String::with_capacity(data.len() + 16);
+        Self(String::new()).with_data(data)
+    }
+
+    /// Creates an event of the default type whose data is this value.
+    pub(super) fn json(value: &Json) -> Self {
+        Self(encode_between("data: ", value, "\n").expect("it is JSON already"))
+    }
+
+    fn with_data(mut self, data: &str) -> Self {
+        self.reserve(data.len() + data.split('\n').count() * "data: ".len() + 1);
         for line in data.split('\n') {
-            let _ = writeln!(text, "data: {line}");
+            let _ = writeln!(self.0, "data: {line}");
         }
-        Self(text)
+        self
+    }
+
+    /// Makes room for a field and the event's last line end, and no more. A long event that doubled
+    /// its buffer would take twice the memory that the budget counts.
+    fn reserve(&mut self, bytes: usize) {
+        self.0.reserve_exact(bytes + 1);
     }
 
     /// Creates the event for a message's bytes: its text, or else an event `bytes` in hex.
@@ -53,7 +69,7 @@ impl SseEvent {
 
     /// Creates a server-sent event with the named event type `kind`.
     pub(super) fn of_kind(kind: &'static str, data: &str) -> Self {
-        Self(format!("event: {kind}\n{}", Self::message(data).0))
+        Self(format!("event: {kind}\n")).with_data(data)
     }
 
     /// The last event of a stream whose next one does not fit into the budget. The client has not
@@ -69,9 +85,11 @@ impl SseEvent {
     }
 
     /// Sets the server-sent event's id. An id that contains a line break or NUL is sent as empty.
-    pub(super) fn with_id(self, id: &str) -> Self {
+    pub(super) fn with_id(mut self, id: &str) -> Self {
         let id = if id.contains(['\n', '\r', '\0']) { "" } else { id };
-        Self(format!("{}id: {id}\n", self.0))
+        self.reserve("id: \n".len() + id.len());
+        let _ = writeln!(self.0, "id: {id}");
+        self
     }
 
     /// Encodes the event as a frame of its own.
@@ -87,6 +105,9 @@ fn with_ready_events(first: String, events: &mut (impl Stream<Item = SseEvent> +
     while chunk.len() < CHUNK_BYTES
         && let Some(Some(SseEvent(text))) = events.next().now_or_never()
     {
+        if text.len() > CHUNK_BYTES {
+            chunk.reserve_exact(text.len() + 1);
+        }
         chunk.extend([&text, "\n"]);
     }
     chunk.into()

@@ -17,7 +17,7 @@ use spinglass_agent::budget::{Budget, check_room_to_encode};
 use spinglass_agent::events::{self, MemberEvent};
 use spinglass_agent::history::EventStream;
 use spinglass_agent::journals::{Replay, within_limit};
-use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
+use spinglass_agent::json::{PublishTime, row_to_json, with_payload};
 use spinglass_agent::topics::Subscriber;
 use tokio::sync::OwnedSemaphorePermit;
 
@@ -287,7 +287,7 @@ impl TopicStream {
         };
         let topic = self.is_json.then(|| subscription.topic_of(&message.stream)).flatten();
         let frame = match self.is_json {
-            true => SseEvent::message(&as_json(message, topic.as_deref()).to_string()),
+            true => SseEvent::json(&as_json(message, topic.as_deref())),
             false => SseEvent::payload(&message.payload),
         };
         [Some(frame.with_id(&id)), None]
@@ -304,7 +304,7 @@ pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json
         "for_all": message.stream.topic.is_for_all(),
         "headers": row_to_json(&message.headers),
     });
-    json!(MessageJson::for_http(metadata, &message.payload))
+    with_payload(metadata, &message.payload)
 }
 
 /// Messages that a client does not get.

@@ -26,6 +26,7 @@ use serde_json::json;
 use spinglass::Event;
 use spinglass_agent::ErrorKind;
 use spinglass_agent::budget::{Budget, OverBudget, SMALL_BYTES, check_room_to_encode};
+use spinglass_agent::json::encode_between;
 use spinglass_agent::topics::{self, Publisher};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{MissedTickBehavior, interval, timeout};
@@ -163,7 +164,7 @@ impl Form {
             (Self::Json(topic), Update::Message { message, id }) => {
                 let mut object = as_json(&message, Some(topic));
                 object["id"] = id.into();
-                Message::text(object.to_string())
+                Message::text(encode_between("", &object, "").expect("it is JSON already"))
             }
             (Self::Plain, Update::Message { message, .. }) => {
                 match std::str::from_utf8(&message.payload) {

@@ -6,6 +6,7 @@ use anyhow::{Result, ensure};
 use bytes::Bytes;
 use spinglass::MESSAGE_BYTES_MAX;
 use spinglass_agent::budget::{Budget, Charge, SMALL_BYTES};
+use spinglass_agent::json::encode_between;
 use tokio::io::{
     AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _,
 };
@@ -72,10 +73,9 @@ pub(super) async fn write_answer(
     answer: Answer,
     budget: &Budget,
 ) -> Result<()> {
-    let mut line = serde_json::to_vec(&answer)?;
+    let line = encode_between("", &answer, "\n")?;
     drop(answer);
-    line.push(b'\n');
-    write_lines(output, line, budget).await
+    write_lines(output, line.into(), budget).await
 }
 
 /// Like [`write_answer`], for answers that are encoded already.
