@@ -169,11 +169,11 @@ async fn the_notices_of_groups_without_workers_make_room_for_those_workers() {
     let region = table.region().await.unwrap();
     wait_until("the row shows all notices", async || {
         let zone = table.zone(&region).await.unwrap();
-        matches!(zone.rows[0].row.get("&backlog"), Some(Value::Bytes(it)) if it.len() > 8 * 16 + 16)
+        matches!(zone.rows[0].row.attributes().get("&backlog"), Some(Value::Bytes(it)) if it.len() > 8 * 16 + 16)
     })
     .await;
     for length in (0..1000).rev() {
-        if table.set("filler", "x".repeat(length)).await.is_ok() {
+        if table.set("filler", Value::text(&"x".repeat(length))).await.is_ok() {
             break;
         }
     }

@@ -171,6 +171,7 @@ impl Cluster {
             rejoin_users: Arc::default(),
             path_question: Default::default(),
             connections: Connections::new(clock, env::random()),
+            budget: Default::default(),
             state_lock: Weak::new(),
             directives_saved: Default::default(),
             functions_saved: None,
