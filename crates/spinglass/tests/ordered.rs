@@ -60,6 +60,16 @@ async fn founded(nodes: &[Node]) -> Vec<Ordered> {
     joined.into_iter().map(|joined| joined.expect("join succeeds")).collect()
 }
 
+/// Each founder attaches its state right after its own join, since a slower one needs it to join.
+async fn founded_with_words(nodes: &[Node]) -> Vec<Replicated<Words>> {
+    let founders = Founders::of(nodes.len() as u8);
+    let joins = nodes.iter().map(async |node| {
+        let group = node.group("trades").ordered(founders).join().await.expect("join succeeds");
+        Replicated::join(&group, Words::default()).await.expect("no state is attached yet")
+    });
+    patiently(futures_util::future::join_all(joins)).await
+}
+
 /// Reads the next `count` messages, with their positions in the total order.
 async fn messages(events: &mut OrderedEvents, count: usize) -> Vec<(Position, Bytes)> {
     let mut messages = Vec::new();
@@ -97,11 +107,7 @@ async fn all_members_get_the_same_messages_in_the_same_order() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_late_member_gets_the_state_and_the_group_survives_the_loss_of_its_leader() {
     let mut nodes = nodes(4).await;
-    let groups = founded(&nodes[..3]).await;
-    let mut words = Vec::new();
-    for group in &groups {
-        words.push(Replicated::join(group, Words::default()).await.unwrap());
-    }
+    let words = founded_with_words(&nodes[..3]).await;
     for count in 1..=20 {
         assert_eq!(patiently(words[count as usize % 3].call("word")).await, Ok(count));
     }
@@ -206,10 +212,7 @@ async fn group_bootstrap_fails_if_the_initial_members_disagree_on_the_group_size
 #[tokio::test(flavor = "multi_thread")]
 async fn learners_get_the_state_and_ordered_messages_and_become_members_to_publish() {
     let nodes = nodes(6).await;
-    let mut words = Vec::new();
-    for group in founded(&nodes[..3]).await {
-        words.push(Replicated::join(&group, Words::default()).await.unwrap());
-    }
+    let words = founded_with_words(&nodes[..3]).await;
     assert_eq!(patiently(words[0].call("one")).await, Ok(1));
     let follow = nodes[3..].iter().map(async |node| {
         let group = node.group("trades").ordered(Founders::none()).follow().await.unwrap();

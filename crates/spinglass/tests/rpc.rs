@@ -169,7 +169,8 @@ async fn the_notices_of_groups_without_workers_make_room_for_those_workers() {
     let region = table.region().await.unwrap();
     wait_until("the row shows all notices", async || {
         let zone = table.zone(&region).await.unwrap();
-        matches!(zone.rows[0].row.attributes().get("&backlog"), Some(Value::Bytes(it)) if it.len() > 8 * 16 + 16)
+        let backlog = zone.rows[0].row.attributes().get("&backlog");
+        matches!(backlog, Some(Value::Bytes(notices)) if notices.len() > 8 * 16 + 16)
     })
     .await;
     for length in (0..1000).rev() {
