@@ -298,7 +298,12 @@ def stalled_workers_of_many_topics(agent):
     for topic in range(16):
         offer = {"request": "serve", "topic": f"t{topic}", "queue": "g", "concurrency": 20}
         read_until(agent.connect("socket", json.dumps(offer).encode() + b"\n"), b"begun")
-        agent.run("send", f"t{topic}", given=(b"x" * 4_000_000 + b"\n") * 10)
+        try:
+            agent.run("send", f"t{topic}", given=(b"x" * 4_000_000 + b"\n") * 10)
+        except subprocess.CalledProcessError as refused:
+            if OVER_BUDGET not in refused.stderr:
+                raise
+            break
     offer = {"request": "serve", "topic": "small", "queue": "g", "concurrency": 1}
     worker = agent.connect("socket", json.dumps(offer).encode() + b"\n")
     read_until(worker, b"begun")
