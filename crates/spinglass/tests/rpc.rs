@@ -169,7 +169,7 @@ async fn the_notices_of_groups_without_workers_make_room_for_those_workers() {
     let region = table.region().await.unwrap();
     wait_until("the row shows all notices", async || {
         let zone = table.zone(&region).await.unwrap();
-        let backlog = zone.rows[0].row.attributes().get("&backlog");
+        let backlog = zone.rows.first().and_then(|own| own.row.attributes().get("&backlog"));
         matches!(backlog, Some(Value::Bytes(notices)) if notices.len() > 8 * 16 + 16)
     })
     .await;
