@@ -72,7 +72,7 @@ impl Expression {
         })
     }
 
-    /// Whether a part of `line` may match. That is far quicker to tell than where its prefix ends.
+    /// Whether a part of `line` may match. This check is far quicker than parsing its prefix.
     pub(crate) fn may_match(&self, line: &str) -> bool {
         self.anywhere.is_match(line)
     }
