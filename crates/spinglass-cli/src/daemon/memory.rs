@@ -11,8 +11,8 @@ const ALARM: &str = "memory_short";
 /// Clients fill no more than this in a millisecond. So the next sample can wait until they might
 /// have reached the watermark, and an agent with much room hardly wakes up.
 const FILL_BYTES_PER_MS: u64 = 2 << 20;
-/// The part of the memory beyond the watermark that is charged. It uses up the least budget, and
-/// leaves room for small charges.
+/// The part of the memory beyond the watermark that is charged. It uses up the least budget.
+/// Small charges still fit, unless earlier ones hold the rest of the full budget.
 const EXCESS_MAX: u64 = 96 << 20;
 const INTERVAL_MIN: Duration = Duration::from_millis(50);
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
