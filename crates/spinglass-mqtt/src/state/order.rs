@@ -9,6 +9,9 @@
 //! inherits what they showed from its disk and from the agent that has run longest.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::Hash;
+
+use hashlink::LruCache;
 
 use super::State;
 use super::cache::Batch;
@@ -19,24 +22,29 @@ use crate::protocol::wire::{
     ClientKey, FirstMessage, MessageId, Positions, Published, Stamp, TopicKey,
 };
 
-/// The number of publishers, and of pairs of a publisher and a topic, that are always remembered.
+/// The number of publishers, and of pairs of a publisher and a topic, that are remembered.
 const REMEMBERED: usize = 65_536;
 
-/// A map that forgets the entries that were not used for two generations.
-#[derive(Debug, Default)]
-struct Recent<K>([BTreeMap<K, Published>; 2]);
+/// A map that forgets the entry that was written longest ago.
+#[derive(Debug)]
+struct Recent<K>(LruCache<K, Published>);
 
-impl<K: Ord + Copy> Recent<K> {
+impl<K: Hash + Eq> Default for Recent<K> {
+    fn default() -> Self {
+        Self(LruCache::new(REMEMBERED))
+    }
+}
+
+impl<K: Hash + Eq + Copy> Recent<K> {
     fn get(&self, key: K) -> Option<Published> {
-        self.0.iter().find_map(|it| it.get(&key)).copied()
+        self.0.peek(&key).copied()
     }
 
     fn entry(&mut self, key: K) -> &mut Published {
-        let [young, old] = &mut self.0;
-        if young.len() >= REMEMBERED {
-            *old = std::mem::take(young);
+        if !self.0.contains_key(&key) {
+            self.0.insert(key, Published::default());
         }
-        young.entry(key).or_insert_with(|| old.remove(&key).unwrap_or_default())
+        self.0.get_mut(&key).expect("inserted above")
     }
 }
 
@@ -108,7 +116,7 @@ impl Publishers {
 
     /// Returns the latest known first message of each client and topic.
     pub(super) fn first_messages(&self) -> Vec<FirstMessage> {
-        let seen = self.first.0.iter().flatten().map(|(key, it)| (*key, *it));
+        let seen = self.first.0.iter().map(|(key, it)| (*key, *it));
         let all: BTreeSet<_> = seen.chain(self.inherited.iter().copied()).collect();
         BTreeMap::from_iter(all).into_iter().collect()
     }
@@ -298,6 +306,18 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_latest_publishers_are_remembered() {
+        let mut recent = Recent::default();
+        for client in 0..2 * REMEMBERED as u64 {
+            recent.entry(client).0 = client;
+            recent.entry(0);
+        }
+        let remembered = (0..2 * REMEMBERED as u64).filter(|it| recent.get(*it).is_some());
+        let latest = REMEMBERED as u64 + 1..2 * REMEMBERED as u64;
+        assert!(remembered.eq(std::iter::once(0).chain(latest)));
+    }
 
     #[test]
     fn a_full_table_of_inherited_messages_keeps_the_latest_connections() {
