@@ -25,14 +25,14 @@ impl Protocol {
             Some((member.sender(), Packets { from, until }))
         };
         let decides = self.requires_admission && self.is_sequencer();
-        self.latest.members.iter().take_while(|_| decides).filter_map(undecided).collect()
+        self.replica.latest().members.iter().take_while(|_| decides).filter_map(undecided).collect()
     }
 
     /// Orders `packets`, which may be empty, and skips the undecided ones before them.
     pub(crate) fn admit(&mut self, sender: MemberIncarnation, packets: Packets, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         sequencer.admitted.retain(|sender, ranges| {
-            let member = self.latest.members.iter().find(|it| it.sender() == *sender);
+            let member = self.replica.latest().members.iter().find(|it| it.sender() == *sender);
             ranges.retain(|range| member.is_some_and(|member| range.until > member.next));
             !ranges.is_empty()
         });

@@ -4,7 +4,7 @@ use alloc::vec::Vec;
 
 use super::{Outbox, Protocol};
 use crate::entry::{Entry, Kind};
-use crate::event::{LogEvent, View};
+use crate::event::LogEvent;
 use crate::ids::MemberIncarnation;
 
 impl Protocol {
@@ -17,32 +17,31 @@ impl Protocol {
         self.use_state(out);
         loop {
             if self.is_witness() {
-                self.due.clear();
+                self.deliveries.discard();
             }
-            if let Some(delivery) = self.due.pop_front() {
+            if let Some(delivery) = self.deliveries.pop() {
                 return Some(delivery);
             }
-            let next = self.delivered.at.index.next();
-            if self.loading.is_some() || next > self.log.committed().min(self.ready.at.index) {
+            if self.needs_state() {
                 return None;
             }
-            let entry = self.log.get(next)?.clone();
+            let entry = self.replica.next_deliverable()?.clone();
             self.deliver(&entry, out);
         }
     }
 
     pub(crate) fn salvage(&mut self) {
-        self.log.commit(self.ready.at.index);
+        self.replica.commit(self.replica.ready().at.index);
     }
 
     fn deliver(&mut self, entry: &Entry, out: &mut Outbox) {
-        let packets = self.delivered.packets(entry);
-        self.delivered.apply(entry);
-        let at = self.delivered.at.index;
+        let packets = self.replica.delivered().packets(entry);
+        let at = self.replica.delivered().at.index.next();
+        self.replica.deliver_through(at);
         if let Some((sender, packets)) = packets {
             self.streams.release(sender, packets.until);
             let is_run = matches!(entry.kind, Kind::Run { .. });
-            self.due.push_back(if is_run {
+            self.deliveries.push(if is_run {
                 LogEvent::Run { at, sender, packets }
             } else {
                 LogEvent::Skip { at, sender, packets }
@@ -52,8 +51,8 @@ impl Protocol {
             Kind::Opened(_) | Kind::Run { .. } | Kind::Skip { .. } => (),
             Kind::Resumed { .. } => self.note_stream(),
             Kind::View(change) => {
-                self.deliver_view();
-                let own = self.delivered.member(self.own).map(|member| member.seat);
+                self.deliveries.push_view(self.replica.delivered());
+                let own = self.replica.delivered().member(self.own).map(|member| member.seat);
                 if self.is_learner() {
                     self.promote_learner(out);
                 } else if own.is_none() {
@@ -63,18 +62,8 @@ impl Protocol {
                         change.joined.iter().map(|it| it.life).collect();
                     self.provide(&joined, out);
                 }
-                self.forget_absent();
+                self.eligibility.forget_absent(self.replica.latest());
             }
-        }
-    }
-
-    /// Queues the membership view at the last delivered log entry for the application, unless it
-    /// has already received that view.
-    pub(super) fn deliver_view(&mut self) {
-        let roster = &self.delivered;
-        if roster.view > self.delivered_view {
-            self.delivered_view = roster.view;
-            self.due.push_back(LogEvent::View(View::of(roster)));
         }
     }
 
@@ -84,15 +73,9 @@ impl Protocol {
         if self.streams.has_capacity(sender) {
             return;
         }
-        let (latest, delivered) = (&self.latest, &self.delivered);
+        let (latest, delivered) = (self.replica.latest(), self.replica.delivered());
         let is_member =
             |peer| latest.with_sender(peer).is_some() || delivered.with_sender(peer).is_some();
         self.streams.forget(|peer| !is_member(peer));
-    }
-
-    /// Drops the failure detector's verdicts on members that are no longer in the latest view.
-    fn forget_absent(&mut self) {
-        let latest = &self.latest;
-        self.downs.retain(|sender| latest.with_sender(*sender).is_some());
     }
 }

@@ -52,29 +52,30 @@ impl Protocol {
     /// this member becomes the sequencer, since no other member may have those packets either.
     fn electorate(&self) -> Vec<MemberIncarnation> {
         if self.is_inside() {
-            return self.ready.keepers().map(|keeper| keeper.life).collect();
+            return self.replica.ready().keepers().map(|keeper| keeper.life).collect();
         }
-        self.all_founders()
+        self.joining.all_founders()
     }
 
     /// The members that may be candidates and voters, as far as this one knows.
     pub(super) fn electors(&self) -> Vec<MemberIncarnation> {
-        let latest = self.latest.keepers().map(|keeper| keeper.life);
+        let latest = self.replica.latest().keepers().map(|keeper| keeper.life);
         // A view that is not committed may never count.
         let outgoing = self.outgoing_behind(Index(0)).iter().copied();
         self.electorate().into_iter().chain(latest).chain(outgoing).collect()
     }
 
     fn may_campaign(&self) -> bool {
-        let is_free = !self.has_leader && self.loading.is_none() && !self.is_sequencer();
-        let may_found = self.is_inside() || self.is_quiet();
+        let is_free = !self.watch.has_leader() && !self.needs_state() && !self.is_sequencer();
+        let may_found = self.is_inside() || self.joining.is_quiet();
         is_free && may_found && !self.is_learner() && self.electorate().contains(&self.own)
     }
 
     /// How long to wait for this term's votes. The timeout doubles with each term that elects no
     /// leader, until it is long enough for the voters' disks and links.
     fn vote_wait(&self) -> Duration {
-        let failed = self.term.0.saturating_sub(self.latest.opened.0.0).saturating_sub(1);
+        let failed =
+            self.ballot.term().0.saturating_sub(self.replica.latest().opened.0.0).saturating_sub(1);
         let wait = self.timeouts.claim_wait * (1 << failed.min(16));
         wait.min(self.timeouts.idle_silence)
     }
@@ -92,7 +93,7 @@ impl Protocol {
             self.note_ready(out);
             self.campaign(Intent::Ask, out);
             self.announce_founder(out);
-        } else if self.is_inside() && !self.has_leader && !self.is_sequencer() {
+        } else if self.is_inside() && !self.watch.has_leader() && !self.is_sequencer() {
             // It may get the state, or become a keeper, before there is a sequencer.
             out.set_about(Timer::Claim, self.settings.pause_after, self.timeouts.claim_spread);
         }
@@ -100,9 +101,9 @@ impl Protocol {
 
     /// Starts a leader election for the next term.
     pub(super) fn campaign(&mut self, intent: Intent, out: &mut Outbox) {
-        self.enter(self.abandoned_term);
-        let term = self.term.next();
-        if term == self.term {
+        self.enter(self.ballot.abandoned_term());
+        let term = self.ballot.term().next();
+        if term == self.ballot.term() {
             // The term counter is exhausted. No honest group gets there.
             return;
         }
@@ -117,14 +118,16 @@ impl Protocol {
 
     fn request_votes(&self, out: &mut Outbox) {
         let Role::Candidate(candidate) = &self.role else { return };
-        let (term, intent, last) = (candidate.term, candidate.intent, self.ready.at);
-        let request = VoteRequest { epoch: term, view: self.ready.view, last, intent };
+        let (term, intent, last) = (candidate.term, candidate.intent, self.replica.ready().at);
+        let request = VoteRequest { epoch: term, view: self.replica.ready().view, last, intent };
         let asked = match intent {
             Intent::Ask | Intent::Lead => self.electorate(),
-            Intent::Recover => self.latest.members.iter().map(|member| member.life).collect(),
+            Intent::Recover => {
+                self.replica.latest().members.iter().map(|member| member.life).collect()
+            }
         };
         for peer in asked.into_iter().filter(|peer| *peer != self.own) {
-            out.send(peer, self.ready.generation, Body::Claim(request));
+            out.send(peer, self.replica.ready().generation, Body::Claim(request));
         }
         let wait = if intent == Intent::Lead { self.vote_wait() } else { self.timeouts.claim_wait };
         // The random part grows with the wait, or candidates that have split a vote stay in step.
@@ -139,14 +142,14 @@ impl Protocol {
         request: VoteRequest,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let is_open = self.is_inside() || self.is_quiet();
+        let is_open = self.is_inside() || self.joining.is_quiet();
         let may_campaign = match request.intent {
             Intent::Ask | Intent::Lead => is_open && self.electors().contains(&from),
-            Intent::Recover => self.latest.member(from).is_some(),
+            Intent::Recover => self.replica.latest().member(from).is_some(),
         };
         if !may_campaign {
             // It may be a keeper since an entry that this member lacks.
-            if self.is_inside() && request.view > self.latest.view {
+            if self.is_inside() && request.view > self.replica.latest().view {
                 self.want(out);
                 self.report_unverifiable(from, out);
             }
@@ -157,21 +160,21 @@ impl Protocol {
             self.send_heartbeat(out);
             return Ok(());
         }
-        let is_led = self.has_leader && self.latest.opened.1 != from;
+        let is_led = self.watch.has_leader() && self.replica.latest().opened.1 != from;
         if !is_led {
-            self.enter(self.abandoned_term);
+            self.enter(self.ballot.abandoned_term());
         }
         let is_repeated =
-            (request.epoch, self.voted_for) == (self.term, Some((from, request.intent)));
+            request.epoch == self.ballot.term() && self.ballot.has_voted_for(from, request.intent);
         if is_led {
             return Err(Reject::Unasked);
         }
-        if !(request.epoch > self.term || is_repeated) {
+        if !(request.epoch > self.ballot.term() || is_repeated) {
             // The candidate must learn which term is free.
             self.send_ack(from, Index(0), out);
             return Err(Reject::Stale);
         }
-        if request.last < self.ready.at {
+        if request.last < self.replica.ready().at {
             self.send_missing_entries(from, request.last.index, out);
             return Ok(());
         }
@@ -180,13 +183,13 @@ impl Protocol {
             self.promise(from, request.intent, out);
             if request.intent == Intent::Recover {
                 // The members that are left may lack packets of entries that were committed.
-                self.log.uncommit(self.delivered.at.index);
+                self.replica.uncommit(self.replica.delivered().at.index);
             }
             // It gets the time to open its term.
             let wait = self.vote_wait() + self.timeouts.claim_wait;
             out.set_about(Timer::Claim, wait, self.timeouts.claim_spread);
         } else if matches!(self.role, Role::Candidate(Candidate { intent: Intent::Ask, .. }))
-            && (request.last, self.own) > (self.ready.at, from)
+            && (request.last, self.own) > (self.replica.ready().at, from)
         {
             // Two pre-votes have crossed. If both went on, they would split the vote. So the one
             // with the shorter log, or else the greater name, waits for its next timeout.
@@ -200,10 +203,10 @@ impl Protocol {
 
     /// Sends a candidate the entries that it lacks, so that its next election can succeed.
     fn send_missing_entries(&self, candidate: MemberIncarnation, last: Index, out: &mut Outbox) {
-        let after = last.min(self.log.committed()).max(self.log.start());
-        if let Some(slice) = self.log.slice(after, SLICE_MAX) {
-            let body = Body::Segment(Segment { settled: self.log.committed(), slice });
-            out.send(candidate, self.latest.generation, body);
+        let after = last.min(self.replica.committed()).max(self.replica.log().start());
+        if let Some(slice) = self.replica.log().slice(after, SLICE_MAX) {
+            let body = Body::Segment(Segment { settled: self.replica.committed(), slice });
+            out.send(candidate, self.replica.latest().generation, body);
         }
     }
 
@@ -214,10 +217,10 @@ impl Protocol {
         signature: Signature,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let (own, view) = (self.own, self.ready.view);
+        let (own, view) = (self.own, self.replica.ready().view);
         let may_vote = match vote.intent {
             Intent::Ask | Intent::Lead => self.electorate().contains(&from),
-            Intent::Recover => self.latest.member(from).is_some(),
+            Intent::Recover => self.replica.latest().member(from).is_some(),
         };
         let Role::Candidate(candidate) = &mut self.role else { return Err(Reject::Unasked) };
         let asked = Vote { epoch: candidate.term, view, claimer: own, intent: candidate.intent };
@@ -225,8 +228,8 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         candidate.votes.insert(from, signature);
-        if let Some(member) = self.latest.member(from) {
-            self.downs.remove(&member.sender());
+        if let Some(member) = self.replica.latest().member(from) {
+            self.eligibility.mark_alive(member);
         }
         self.count_votes(out);
         Ok(())
@@ -254,7 +257,8 @@ impl Protocol {
 
     /// Ends this member's candidacy and returns the collected votes as its election certificate.
     pub(super) fn take_certificate(&mut self) -> ElectionCertificate {
-        let (generation, view, candidate) = (self.ready.generation, self.ready.view, self.own);
+        let (generation, view, candidate) =
+            (self.replica.ready().generation, self.replica.ready().view, self.own);
         let role = core::mem::replace(&mut self.role, Role::Follower);
         let (intent, votes) = match role {
             Role::Candidate(it) => (it.intent, it.votes.into_iter().collect()),
@@ -285,13 +289,13 @@ impl Protocol {
         self.check_lost()?;
         let mut surveyed = self.surveyed.take().filter(|_| !is_new).unwrap_or_default();
         surveyed.insert(self.own);
-        let (view, last) = (self.ready.view, self.ready.at);
+        let (view, last) = (self.replica.ready().view, self.replica.ready().at);
         let request = VoteRequest { epoch: Term(0), view, last, intent: Intent::Recover };
-        let members = self.latest.members.iter().map(|member| member.life);
+        let members = self.replica.latest().members.iter().map(|member| member.life);
         let (answered, silent): (Vec<MemberIncarnation>, _) =
             members.partition(|member| surveyed.contains(member));
         for member in silent {
-            out.send(member, self.ready.generation, Body::Claim(request));
+            out.send(member, self.replica.ready().generation, Body::Claim(request));
         }
         self.report_survivors(answered, out);
         self.surveyed = Some(surveyed);
@@ -300,8 +304,8 @@ impl Protocol {
 
     /// Checks that this member has a log to recover from, and no sequencer.
     fn check_lost(&self) -> Result<(), Reject> {
-        let is_able = self.is_inside() && self.loading.is_none() && !self.is_learner();
-        if self.has_leader || !is_able || self.is_sequencer() {
+        let is_able = self.is_inside() && !self.needs_state() && !self.is_learner();
+        if self.watch.has_leader() || !is_able || self.is_sequencer() {
             Err(Reject::Unasked)
         } else {
             Ok(())
@@ -311,14 +315,14 @@ impl Protocol {
     /// The members that have agreed to this member's forced recovery, including itself.
     fn survivors(&self) -> Vec<MemberIncarnation> {
         let Role::Candidate(candidate) = &self.role else { return Vec::new() };
-        let members = self.latest.members.iter().map(|member| member.life);
+        let members = self.replica.latest().members.iter().map(|member| member.life);
         members
             .filter(|member| *member == self.own || candidate.votes.contains_key(member))
             .collect()
     }
 
     fn report_survivors(&self, survivors: Vec<MemberIncarnation>, out: &mut Outbox) {
-        let members = self.delivered.members.len();
+        let members = self.replica.delivered().members.len();
         // An entry that was delivered was held by most keepers. Are enough left to meet any
         // majority?
         let is_met = |roster: &Roster| {
@@ -326,7 +330,7 @@ impl Protocol {
             let keepers = roster.keepers().count();
             left + majority(keepers) > keepers
         };
-        let is_complete = is_met(&self.latest) && is_met(&self.delivered);
+        let is_complete = is_met(self.replica.latest()) && is_met(self.replica.delivered());
         out.notify(Notice::Survivors { lives: survivors, members, is_complete });
     }
 
@@ -337,7 +341,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         let survivors = self.survivors();
-        self.log.uncommit(self.ready.at.index);
+        self.replica.uncommit(self.replica.ready().at.index);
         self.open_generation(&survivors, out);
         Ok(())
     }

@@ -9,20 +9,8 @@ use alloc::collections::BTreeMap;
 use super::{Outbox, Protocol};
 use crate::ids::{MemberId, MemberIncarnation};
 use crate::message::{Body, Intent, Join};
-use crate::placement::{Profile, keeper_count};
-use crate::roster::{MEMBERS_MAX, Member};
-
-/// The size at which the set of members barred from voting is pruned: enough for a full group and
-/// as many joiners.
-const INELIGIBLE_MAX: usize = 2 * MEMBERS_MAX;
-
-/// The placement profile of each member, and the number of voters that follows from them.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct Profiles {
-    members: BTreeMap<MemberId, Profile>,
-    /// The number of voting replicas (keepers) that a group with these profiles should have.
-    pub(super) keepers: usize,
-}
+use crate::placement::Profile;
+use crate::roster::Member;
 
 impl Protocol {
     pub(super) fn on_eligibility(
@@ -31,17 +19,9 @@ impl Protocol {
         is_ineligible: bool,
         out: &mut Outbox,
     ) {
-        if self.ineligible.len() >= INELIGIBLE_MAX {
-            let (own, members) = (self.own.member, &self.latest.members);
-            self.ineligible.retain(|it| *it == own || members.iter().any(|m| m.life.member == *it));
-        }
-        let is_new = if is_ineligible {
-            self.ineligible.insert(member)
-        } else {
-            self.ineligible.remove(&member)
-        };
-        if is_new {
-            let keeper = self.latest.keepers().find(|keeper| keeper.life.member == member);
+        if self.eligibility.set_barred(member, is_ineligible, self.replica.latest()) {
+            let keeper =
+                self.replica.latest().keepers().find(|keeper| keeper.life.member == member);
             if let Some(leaver) = keeper.filter(|_| is_ineligible).map(|keeper| keeper.life) {
                 self.before_leave(leaver, out);
             }
@@ -51,56 +31,28 @@ impl Protocol {
 
     /// Notes whether a member has a disk.
     pub(crate) fn set_durable(&mut self, member: MemberId, is_durable: bool) {
-        let volatile = self.volatile.get_or_insert_default();
-        if volatile.len() >= INELIGIBLE_MAX {
-            let (own, members) = (self.own.member, &self.latest.members);
-            volatile.retain(|it| *it == own || members.iter().any(|m| m.life.member == *it));
-        }
-        if is_durable {
-            volatile.remove(&member);
-        } else {
-            volatile.insert(member);
-        }
+        self.eligibility.set_durable(member, is_durable, self.replica.latest());
     }
 
     pub(crate) fn set_profiles(&mut self, members: BTreeMap<MemberId, Profile>, out: &mut Outbox) {
-        if self.profiles.as_ref().is_none_or(|profiles| profiles.members != members) {
-            let keepers = keeper_count(members.values().copied(), &self.settings);
-            self.profiles = Some(Profiles { members, keepers });
+        if self.eligibility.set_profiles(members, &self.settings) {
             self.note_change(out);
         }
-    }
-
-    pub(super) fn profile(&self, member: &Member) -> Option<Profile> {
-        self.profiles.as_ref()?.members.get(&member.life.member).copied()
-    }
-
-    pub(super) fn keeps_vote(&self, member: &Member) -> bool {
-        self.profile(member).is_some_and(|profile| profile.keeps_vote)
     }
 
     /// Whether `member`'s placement profile ranks at least as high as this member's when voters are
     /// chosen. Always true without profiles.
     pub(super) fn ranks_like_own(&self, member: &Member) -> bool {
         let rank = |member: &Member| {
-            self.profile(member).map(|it| (!it.is_excluded, !it.is_fallback, it.is_preferred))
+            self.eligibility
+                .profile(member)
+                .map(|it| (!it.is_excluded, !it.is_fallback, it.is_preferred))
         };
-        rank(member) >= self.latest.member(self.own).and_then(rank)
+        rank(member) >= self.replica.latest().member(self.own).and_then(rank)
     }
 
     pub(crate) const fn retain_keepers(&mut self, retains: bool) {
-        self.retains_keepers = retains;
-    }
-
-    /// Whether the access rules allow a member to be a voting replica (keeper).
-    pub(super) fn may_keep(&self, peer: MemberIncarnation) -> bool {
-        !self.ineligible.contains(&peer.member)
-    }
-
-    /// The desired number of voters for `members`, counting only those that the access rules allow
-    /// to vote.
-    pub(super) fn keepers_for<'a>(&self, members: impl Iterator<Item = &'a Member>) -> usize {
-        self.settings.keepers_of(members.filter(|it| self.may_keep(it.life)).count())
+        self.eligibility.retain_keepers(retains);
     }
 
     /// Whether `body` is an attempt to lead or create the group by a member that is barred from
@@ -112,7 +64,8 @@ impl Protocol {
             _ => false,
         };
         // A sequencer that is not a keeper any more still commits the view that says so.
-        let is_keeper = || self.electors().contains(&from) || self.latest.opened.1 == from;
-        leads && !self.may_keep(from) && !is_keeper()
+        let is_keeper =
+            || self.electors().contains(&from) || self.replica.latest().opened.1 == from;
+        leads && !self.eligibility.may_keep(from) && !is_keeper()
     }
 }

@@ -15,20 +15,14 @@
 //! one state for learners between two of its heartbeats, however many ask.
 
 use alloc::boxed::Box;
-use alloc::vec::Vec;
 use core::time::Duration;
 
-use super::replication::Rotation;
 use super::{Outbox, Protocol};
 use crate::event::{LogEvent, Reject};
 use crate::ids::{Index, MemberIncarnation};
-use crate::message::{Body, Join, StateName};
+use crate::message::{Body, Join};
 use crate::outbox::Timer;
 use crate::roster::{MEMBERS_MAX, Roster};
-
-/// Maximum number of learners that may wait while this member takes a snapshot. Further ones must
-/// ask another member.
-const WAITING_MAX: usize = 256;
 
 /// The extra state of a learner, which follows the log without being a member of the group.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
@@ -42,27 +36,17 @@ pub(super) struct Learner {
     pub(super) pending_join: Option<Join>,
 }
 
-/// A recent snapshot of the application's state, shared among the learners that ask for one.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct LearnerSnapshot {
-    /// The group's membership at the snapshot's log index.
-    roster: Roster,
-    /// The snapshot's hash and size, or `None` while it is still being taken.
-    state: Option<StateName>,
-    waiting: Vec<MemberIncarnation>,
-}
-
 impl Protocol {
     /// Makes this member a learner, which starts to follow the group once a message from its leader
     /// arrives.
     pub(super) fn become_learner(&mut self) -> Result<(), Reject> {
-        if self.is_inside() || self.pending_join.is_some() {
+        if self.is_inside() || self.joining.request().is_some() {
             return Err(Reject::Unasked);
         }
         self.learner = Some(Learner::default());
         // Each learner asks the members in another order.
-        let start = Rotation(self.own.member.0.iter().copied().map(usize::from).sum());
-        (self.entry_source, self.state_source) = (start, start);
+        self.catch_up.scatter_sources(self.own);
+        self.transfer.scatter_sources(self.own);
         Ok(())
     }
 
@@ -90,16 +74,20 @@ impl Protocol {
         let Some(learner) = &mut self.learner else { return };
         if let Some(sequencer) = learner.sequencer.take().filter(|_| !is_inside) {
             learner.provider = None;
-            out.send(sequencer, self.latest.generation, Body::Follow { state_from: None });
+            out.send(
+                sequencer,
+                self.replica.latest().generation,
+                Body::Follow { state_from: None },
+            );
         }
         if let Some(pending_join) = learner.pending_join {
             // A full group admits no member, and all would receive the requests.
-            if self.latest.members.len() < MEMBERS_MAX {
-                out.send_all(self.latest.generation, Body::Join(pending_join));
+            if self.replica.latest().members.len() < MEMBERS_MAX {
+                out.send_all(self.replica.latest().generation, Body::Join(pending_join));
             }
             out.set(Timer::Join, self.timeouts.join_every);
         }
-        if self.loading.is_some() {
+        if self.needs_state() {
             self.ask_for_state(out);
         }
     }
@@ -118,7 +106,7 @@ impl Protocol {
         }
         let with_state = roster.members.iter().filter(|member| !member.is_lent);
         let provider =
-            self.state_source.next(with_state.map(|member| member.life).collect(), self.own);
+            self.transfer.next_source(with_state.map(|member| member.life).collect(), self.own);
         self.learner = Some(Learner { provider, ..Learner::default() });
         if let Some(provider) = provider {
             out.send(provider, roster.generation, Body::Follow { state_from: Some(Index(0)) });
@@ -128,8 +116,8 @@ impl Protocol {
 
     /// Becomes a member if the last delivered view has granted this learner's join request.
     pub(super) fn promote_learner(&mut self, out: &mut Outbox) {
-        let own = self.delivered.member(self.own);
-        let is_in_view = own.is_some_and(|own| own.attempt == self.attempt);
+        let own = self.replica.delivered().member(self.own);
+        let is_in_view = own.is_some_and(|own| own.attempt == self.tenure.attempt());
         if self.learner.take_if(|learner| learner.pending_join.is_some() && is_in_view).is_some() {
             self.send_follower_heartbeat(out);
         }
@@ -143,61 +131,22 @@ impl Protocol {
         state_from: Option<Index>,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let has_state = self.loading.is_none() && !self.is_witness();
-        if self.delivered.view == 0 || self.is_learner() || (state_from.is_some() && !has_state) {
+        let has_state = !self.needs_state() && !self.is_witness();
+        if self.replica.delivered().view == 0
+            || self.is_learner()
+            || (state_from.is_some() && !has_state)
+        {
             return Err(Reject::Unasked);
         }
-        let welcome = |roster: &Roster, out: &mut Outbox| {
-            out.send(from, roster.generation, Body::Welcome(Box::new(roster.clone())));
-        };
-        let Some(least) = state_from else {
-            welcome(&self.delivered, out);
+        let delivered = self.replica.delivered();
+        let Some(oldest_useful) = state_from else {
+            out.send(from, delivered.generation, Body::Welcome(Box::new(delivered.clone())));
             return Ok(());
         };
-        let at = self.delivered.at.index;
-        if self.learner_snapshot.is_none() && at >= least {
-            self.due.push_back(LogEvent::StateWanted { at });
-            let roster = self.delivered.clone();
-            self.learner_snapshot =
-                Some(Box::new(LearnerSnapshot { roster, state: None, waiting: Vec::new() }));
+        let at = delivered.at.index;
+        if at >= oldest_useful && self.transfer.make_for_learners(delivered) {
+            self.deliveries.push(LogEvent::StateWanted { at });
         }
-        let is_fit = |it: &&mut Box<LearnerSnapshot>| it.roster.at.index >= least;
-        let learner_snapshot =
-            self.learner_snapshot.as_mut().filter(is_fit).ok_or(Reject::Stale)?;
-        if learner_snapshot.waiting.len() >= WAITING_MAX {
-            return Err(Reject::Unasked);
-        }
-        welcome(&learner_snapshot.roster, out);
-        learner_snapshot.waiting.push(from);
-        learner_snapshot.offer(out);
-        Ok(())
-    }
-
-    /// Offers the finished snapshot at index `at` to the learners that wait for it. Returns whether
-    /// it was taken for learners.
-    pub(super) fn offer_to_learners(
-        &mut self,
-        at: Index,
-        state: Option<StateName>,
-        out: &mut Outbox,
-    ) -> bool {
-        let is_it = |it: &&mut Box<LearnerSnapshot>| it.roster.at.index == at && it.state.is_none();
-        let Some(learner_snapshot) = self.learner_snapshot.as_mut().filter(is_it) else {
-            return false;
-        };
-        learner_snapshot.state = state;
-        learner_snapshot.offer(out);
-        true
-    }
-}
-
-impl LearnerSnapshot {
-    /// Sends an offer of the snapshot to every waiting learner, if it has been taken by now.
-    fn offer(&mut self, out: &mut Outbox) {
-        let Some(state) = self.state else { return };
-        for learner in self.waiting.drain(..) {
-            let offer = Body::Offer { at: self.roster.at.index, state };
-            out.send(learner, self.roster.generation, offer);
-        }
+        self.transfer.serve_learner(from, oldest_useful, out)
     }
 }

@@ -61,13 +61,13 @@ impl Protocol {
     /// group.
     #[must_use]
     pub fn read_status(&self) -> Option<ReadStatus> {
-        let committed = self.log.committed();
+        let committed = self.replica.committed();
         let leads = matches!(&self.role, Role::Sequencer(it) if committed >= it.opened);
         (self.is_inside() && !self.is_learner()).then_some(ReadStatus {
-            generation: self.latest.generation,
-            term: self.term,
-            attempt: self.attempt,
-            view: self.latest.view,
+            generation: self.replica.latest().generation,
+            term: self.ballot.term(),
+            attempt: self.tenure.attempt(),
+            view: self.replica.latest().view,
             committed: leads.then_some(committed),
         })
     }
@@ -78,16 +78,17 @@ impl Protocol {
     #[must_use]
     pub fn begin_read(&self) -> Option<(ReadRound, Vec<To>)> {
         let begun = self.read_status().filter(|_| self.may_read())?;
-        let (leader, keepers) = (self.latest.opened.1, self.latest.keepers().count());
-        let awaited = self.latest.keepers().copied().collect();
+        let (leader, keepers) =
+            (self.replica.latest().opened.1, self.replica.latest().keepers().count());
+        let awaited = self.replica.latest().keepers().copied().collect();
         let mut round =
             ReadRound { begun, leader, awaited, missing: majority(keepers), index: Poll::Pending };
-        round.record(MemberIncarnation { incarnation: self.stream, ..self.own }, begun);
+        round.record(MemberIncarnation { incarnation: self.tenure.stream(), ..self.own }, begun);
         let asked = match round.missing {
             0 => Vec::new(),
             1 if leader != self.own => [To::One(leader)].into(),
             // One message costs one signature.
-            _ if keepers == self.latest.members.len() => [To::All].into(),
+            _ if keepers == self.replica.latest().members.len() => [To::All].into(),
             _ => round.awaited.iter().map(|keeper| To::One(keeper.life)).collect(),
         };
         Some((round, asked))
@@ -95,10 +96,12 @@ impl Protocol {
 
     /// Whether this member has a leader, a committed view and the application's state.
     fn may_read(&self) -> bool {
-        let (term, leader) = self.latest.opened;
-        let is_led = self.has_leader && term == self.term && self.latest.is_keeper(leader);
-        let has_state = self.loading.is_none() && !self.is_witness() && !self.is_returning();
-        is_led && has_state && self.latest.since <= self.log.committed()
+        let (term, leader) = self.replica.latest().opened;
+        let is_led = self.watch.has_leader()
+            && term == self.ballot.term()
+            && self.replica.latest().is_keeper(leader);
+        let has_state = !self.needs_state() && !self.is_witness() && !self.is_returning();
+        is_led && has_state && self.replica.is_view_committed()
     }
 }
 
@@ -124,13 +127,15 @@ impl ReadRound {
     /// use a timeout.
     pub fn poll(&self, reader: &Protocol) -> Poll<bool> {
         // After a recovery or a new join, the index may be that of another log.
-        let is_same = (reader.latest.generation, reader.term, reader.attempt)
-            == (self.begun.generation, self.begun.term, self.begun.attempt);
-        if !is_same || reader.loading.is_some() {
+        let is_same =
+            (reader.replica.latest().generation, reader.ballot.term(), reader.tenure.attempt())
+                == (self.begun.generation, self.begun.term, self.begun.attempt);
+        if !is_same || reader.needs_state() {
             return Poll::Ready(false);
         }
         let Some(index) = core::task::ready!(self.index) else { return Poll::Ready(false) };
-        let is_applied = reader.delivered.at.index >= index && reader.due.is_empty();
+        let is_applied =
+            reader.replica.delivered().at.index >= index && reader.deliveries.is_empty();
         if self.missing == 0 && is_applied { Poll::Ready(true) } else { Poll::Pending }
     }
 }

@@ -1,13 +1,12 @@
 //! Log replication on a follower: appending the leader's entries, acknowledging them, and fetching
 //! missing ones.
 
-use alloc::vec::Vec;
 use core::time::Duration;
 
 use super::election::Role;
-use super::transfer::Loading;
+use super::state::Loading;
 use super::{Outbox, Protocol};
-use crate::entry::{ElectionCertificate, Entry, Kind, Slice};
+use crate::entry::{ElectionCertificate, Kind, Slice};
 use crate::event::{Notice, Reject};
 use crate::ids::{Index, MemberIncarnation, Packets, Term};
 use crate::log::Fit;
@@ -17,10 +16,6 @@ use crate::quorum::majority;
 use crate::roster::{Member, Roster};
 use crate::settings::SLICE_MAX;
 use crate::streams::Missing;
-
-/// The number of unanswered requests for missing log entries after which the protocol notifies its
-/// caller.
-const UNANSWERED_MAX: u8 = 30;
 
 /// A follower's record of its current leader, and of how far it has replicated that leader's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -32,24 +27,6 @@ pub(super) struct Following {
     acknowledged: Index,
 }
 
-/// A round-robin choice among members.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub(super) struct Rotation(pub(super) usize);
-
-impl Rotation {
-    /// Picks the next of the given members in round-robin order, skipping the local member `own`.
-    pub(super) fn next(
-        &mut self,
-        mut members: Vec<MemberIncarnation>,
-        own: MemberIncarnation,
-    ) -> Option<MemberIncarnation> {
-        members.retain(|member| *member != own);
-        let next = self.0.checked_rem(members.len())?;
-        self.0 = next.wrapping_add(1);
-        members.get(next).copied()
-    }
-}
-
 impl Protocol {
     /// Processes a leader's `Append`: verifies the leader, appends its entries, advances the commit
     /// index and acknowledges.
@@ -59,32 +36,32 @@ impl Protocol {
         append: Append,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        self.quiet = 0;
-        if append.epoch < self.term && !self.may_go_back(append.epoch) {
+        self.joining.on_leader_heard();
+        if append.epoch < self.ballot.term() && !self.may_go_back(append.epoch) {
             // Its term is over, but the candidate that this member voted for in a later one may
             // have failed. It must then start an election itself. Or this member is a keeper no
             // more.
-            if self.latest.is_keeper(self.own) {
+            if self.replica.latest().is_keeper(self.own) {
                 self.send_ack(from, Index(0), out);
                 self.want(out);
             }
             return Err(Reject::Stale);
         }
         let follows = self.following.is_some_and(|following| following.leader == from);
-        if !(follows && append.epoch == self.term) {
+        if !(follows && append.epoch == self.ballot.term()) {
             self.follow(from, &append, out)?;
         }
         let was_outside = !self.is_inside();
-        let before = (self.log.committed(), self.latest.at.index);
+        let before = (self.replica.committed(), self.replica.latest().at.index);
         let until = append.slice.last().index;
-        let has_news = match self.log.fit(&append.slice) {
+        let has_news = match self.replica.log().fit(&append.slice) {
             Fit::Apart => {
                 self.want(out);
                 false
             }
             Fit::Contradicts => return Err(Reject::Contradicts),
             Fit::Joined { keep, new } => {
-                self.note_answer();
+                self.catch_up.end();
                 let following = self.following.iter_mut().next().ok_or(Reject::Unasked)?;
                 following.matched = following.matched.max(until);
                 self.replace_behind(keep, append.slice, new, out)
@@ -96,7 +73,7 @@ impl Protocol {
         if was_outside && self.is_inside() {
             self.begin(None, out);
         }
-        let is_progress = before != (self.log.committed(), self.latest.at.index);
+        let is_progress = before != (self.replica.committed(), self.replica.latest().at.index);
         self.trust(is_progress, out);
         // A log message without news asks for a heartbeat.
         self.report(!has_news, out);
@@ -107,14 +84,13 @@ impl Protocol {
     /// membership, and so cannot depose that leader. Returns whether it reverted. Votes already
     /// cast stay binding, since the member may yet become a voter.
     fn may_go_back(&mut self, term: Term) -> bool {
-        let is_committed = self.latest.since <= self.log.committed();
-        let is_keeper = self.latest.is_keeper(self.own);
-        if !self.is_inside() || is_keeper || !is_committed || term < self.log.last().epoch {
+        let is_committed = self.replica.is_view_committed();
+        let is_keeper = self.replica.latest().is_keeper(self.own);
+        if !self.is_inside() || is_keeper || !is_committed || term < self.replica.log().last().epoch
+        {
             return false;
         }
-        self.abandoned_term = self.abandoned_term.max(self.term);
-        self.term = term;
-        self.voted_for = None;
+        self.ballot.go_back(term);
         self.following = None;
         self.role = Role::Follower;
         true
@@ -127,7 +103,7 @@ impl Protocol {
         append: &Append,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let is_known = self.latest.opened == (append.epoch, from);
+        let is_known = self.replica.latest().opened == (append.epoch, from);
         if !is_known && !self.has_valid_certificate(from, append) {
             if self.is_inside() {
                 self.want(out);
@@ -136,8 +112,8 @@ impl Protocol {
             return Err(Reject::Unwarranted);
         }
         self.enter(append.epoch);
-        self.is_stuck = false;
-        self.trusted = None;
+        self.watch.set_stuck(false);
+        self.catch_up.trust(None);
         self.role = Role::Follower;
         self.following =
             Some(Following { leader: from, matched: Index(0), acknowledged: Index(0) });
@@ -147,17 +123,14 @@ impl Protocol {
     /// Emits `Notice::Estranged` for a leader or candidate that cannot be verified, once no known
     /// voter answers: they may all have been replaced.
     pub(super) fn report_unverifiable(&mut self, from: MemberIncarnation, out: &mut Outbox) {
-        if self.unanswered == UNANSWERED_MAX {
-            self.unanswered = 0;
+        if self.catch_up.take_abandoned() {
             out.notify(Notice::Estranged { from });
         }
     }
 
     /// If `term` is higher than the current one, adopts it, clears the vote and becomes a follower.
     pub(super) fn enter(&mut self, term: Term) {
-        if term > self.term {
-            self.term = term;
-            self.voted_for = None;
+        if self.ballot.enter(term) {
             self.following = None;
             self.role = Role::Follower;
         }
@@ -175,7 +148,8 @@ impl Protocol {
         match certificate.intent {
             Intent::Ask => false,
             Intent::Recover => {
-                self.term == append.epoch && self.voted_for == Some((from, Intent::Recover))
+                self.ballot.term() == append.epoch
+                    && self.ballot.has_voted_for(from, Intent::Recover)
             }
             Intent::Lead => self.has_quorum(certificate, &append.slice, position),
         }
@@ -218,15 +192,10 @@ impl Protocol {
     /// Computes the membership just before the entry at offset `position` in `slice`. `None` if
     /// this member lacks entries before the slice.
     fn roster_before(&self, slice: &Slice, position: usize) -> Option<Roster> {
-        let mut roster = self.delivered.clone();
         let from = slice.before.index;
-        if from > roster.at.index {
-            for entry in self.log.between(roster.at.index, from) {
-                roster.apply(entry);
-            }
-            if roster.at != slice.before {
-                return None;
-            }
+        let mut roster = self.replica.roster_at(from);
+        if from > self.replica.delivered().at.index && roster.at != slice.before {
+            return None;
         }
         let known = roster.at.index.since(from);
         for entry in slice.entries.get(known..position)? {
@@ -248,61 +217,44 @@ impl Protocol {
         if entries.is_empty() {
             return false;
         }
-        if keep < self.latest.at.index {
-            self.log.truncate(keep);
-            let mut roster = self.delivered.clone();
-            let kept = self.log.between(roster.at.index, keep);
-            for entry in kept {
-                roster.apply(entry);
-            }
-            if self.ready.at.index > keep {
-                self.ready = roster.clone();
-            }
-            self.latest = roster;
-        }
+        self.replica.truncate(keep);
         for entry in entries {
-            self.push(entry);
+            self.replica.push(entry);
         }
         self.record_behind(keep, out);
         self.note_ready(out);
         true
     }
 
-    pub(super) fn push(&mut self, entry: Entry) {
-        self.latest.apply(&entry);
-        self.log.push(entry);
-    }
-
     /// Advances `ready` over the log entries whose packets have all arrived, and requests the next
     /// packets if the multicast layer has lost them.
     pub(super) fn note_ready(&mut self, out: &mut Outbox) {
-        let before = self.ready.at.index;
+        let before = self.replica.ready().at.index;
         self.pass_ready(out);
-        if self.ready.at.index > before && self.loading.is_none() {
-            self.journal.ready(self.ready.at.index, out);
+        if self.replica.ready().at.index > before && !self.needs_state() {
+            self.journal.ready(self.replica.ready().at.index, out);
         }
     }
 
     fn pass_ready(&mut self, out: &mut Outbox) {
-        while let Some(entry) = self.log.get(self.ready.at.index.next()) {
+        while let Some(entry) = self.replica.first_unready() {
             let packets = match entry.kind {
-                Kind::Run { .. } => self.ready.packets(entry),
+                Kind::Run { .. } => self.replica.ready().packets(entry),
                 Kind::Opened(_) | Kind::Skip { .. } | Kind::Resumed { .. } | Kind::View(_) => None,
             };
             let Some((sender, packets)) = packets else {
-                self.ready.apply(entry);
+                self.replica.advance_ready();
                 continue;
             };
             match self.streams.missing(sender, packets) {
                 None => {
                     // Each entry gets the whole time: in a busy group, one nearly always waits.
                     out.stop(Timer::Fetch);
-                    self.ready.apply(entry);
+                    self.replica.advance_ready();
                 }
                 Some(Missing::Lost(_)) => return self.want_packets(sender, packets, out),
                 Some(Missing::Late(_)) => {
-                    let is_late = self.late >= Some(self.ready.at.index);
-                    if is_late {
+                    if self.fetch.is_overdue_after(self.replica.ready().at.index) {
                         self.want_packets(sender, packets, out);
                     }
                     return out.set_within(Timer::Fetch, self.timeouts.patience);
@@ -314,11 +266,12 @@ impl Protocol {
     /// Requests the missing packets of the next log entry. Includes the same sender's packets for
     /// later entries, since a member that was offline lacks many.
     fn want_packets(&mut self, sender: MemberIncarnation, packets: Packets, out: &mut Outbox) {
-        if matches!(self.loading, Some(Loading::Fetching(at)) if self.ready.at.index < at) {
+        if matches!(self.transfer.loading(), Some(Loading::Fetching(at)) if self.replica.ready().at.index < at)
+        {
             // The snapshot covers them, and needs the link.
             return;
         }
-        let last = self.latest.with_sender(sender).map(|member| member.next);
+        let last = self.replica.latest().with_sender(sender).map(|member| member.next);
         let last = last.unwrap_or_else(|| self.last_ordered(sender));
         let all = Packets { until: packets.until.max(last), ..packets };
         let Some(Missing::Lost(packets) | Missing::Late(packets)) =
@@ -326,11 +279,7 @@ impl Protocol {
         else {
             return;
         };
-        let is_asked = self.wanted.is_some_and(|(asked, wanted)| {
-            asked == sender && wanted.from <= packets.from && packets.until <= wanted.until
-        });
-        if !is_asked {
-            self.wanted = Some((sender, packets));
+        if self.fetch.begin(sender, packets) {
             out.notify(Notice::PacketsWanted { sender, packets });
         }
     }
@@ -338,11 +287,11 @@ impl Protocol {
     /// Returns the sequence number up to which the log orders the packets of a sender that has
     /// since left or restarted.
     fn last_ordered(&self, sender: MemberIncarnation) -> u64 {
-        let Some(index) = self.ready.with_sender(sender).map(|member| member.seat) else {
+        let Some(index) = self.replica.ready().with_sender(sender).map(|member| member.seat) else {
             return 0;
         };
-        let entries =
-            (1..=SLICE_MAX as u64).map_while(|n| self.log.get(self.ready.at.index.plus(n)));
+        let entries = (1..=SLICE_MAX as u64)
+            .map_while(|n| self.replica.log().get(self.replica.ready().at.index.plus(n)));
         let own = entries.map(|entry| &entry.kind);
         let own = own
             .take_while(|it| !matches!(it, Kind::Resumed { seat: other, .. } if *other == index));
@@ -356,8 +305,8 @@ impl Protocol {
     /// them.
     pub(super) fn on_fetch_timer(&mut self, out: &mut Outbox) {
         // A member that was away lacks packets of all senders, and must not wait for each in turn.
-        let last_committed = Index(self.log.committed().0.saturating_sub(1));
-        self.late = Some(self.ready.at.index.max(last_committed));
+        let last_committed = Index(self.replica.committed().0.saturating_sub(1));
+        self.fetch.mark_overdue(self.replica.ready().at.index.max(last_committed));
         self.note_ready(out);
     }
 
@@ -369,10 +318,9 @@ impl Protocol {
         packets: Packets,
         out: &mut Outbox,
     ) {
-        if self.wanted != Some((sender, packets)) {
+        if !self.fetch.end(sender, packets) {
             return;
         }
-        self.wanted = None;
         let first = match self.streams.missing(sender, packets) {
             Some(Missing::Lost(missing) | Missing::Late(missing)) => missing.from,
             None => packets.until,
@@ -385,7 +333,7 @@ impl Protocol {
         // An entry that is not committed may still be replaced. The next log message leads to
         // another request. A state that is on its way must not be asked for again: it would never
         // arrive.
-        if self.ready.at.index < self.log.committed() && self.loading.is_none() {
+        if self.replica.ready().at.index < self.replica.committed() && !self.needs_state() {
             self.need_state(out);
         }
     }
@@ -393,25 +341,15 @@ impl Protocol {
     /// Advances the commit index, and compacts the log to `log_entries_max`. Requests a snapshot if
     /// that drops undelivered entries.
     pub(super) fn commit(&mut self, index: Index, out: &mut Outbox) {
-        if !self.log.commit(index) {
+        if !self.replica.commit(index) {
             return;
         }
-        let mut is_overrun = false;
-        while self.log.committed_held() > self.settings.log_entries_max {
+        let mut entries_max = self.settings.log_entries_max;
+        if self.is_returning() && !self.needs_state() {
             // A restored log may be longer than the limit, and no other member may have a state.
-            let is_replaying = self.is_returning() && self.loading.is_none();
-            if is_replaying && self.delivered.at.index == self.log.start() {
-                break;
-            }
-            let Some(entry) = self.log.drop_first() else { break };
-            for roster in [&mut self.delivered, &mut self.ready] {
-                if roster.at.index < self.log.start() {
-                    roster.apply(&entry);
-                    is_overrun = true;
-                }
-            }
+            entries_max = entries_max.max(self.replica.undelivered());
         }
-        if is_overrun && self.loading.is_none() {
+        if self.replica.compact(entries_max) && !self.needs_state() {
             self.need_state(out);
         }
     }
@@ -424,7 +362,7 @@ impl Protocol {
             self.work(out);
             return;
         }
-        if self.has_leader && self.is_waiting() {
+        if self.watch.has_leader() && self.is_waiting() {
             out.set_within(Timer::Trust, self.timeouts.silence);
             out.set_within(Timer::Progress, self.timeouts.patience);
         }
@@ -435,27 +373,25 @@ impl Protocol {
     /// are not committed.
     pub(super) fn is_waiting(&self) -> bool {
         let waits = |member: &Member| self.streams.reaches_beyond(member.sender(), member.next);
-        self.log.uncommitted() > 0 || self.latest.members.iter().any(waits)
+        self.replica.log().uncommitted() > 0 || self.replica.latest().members.iter().any(waits)
     }
 
     /// Records that a message from the sequencer has arrived.
     fn trust(&mut self, is_progress: bool, out: &mut Outbox) {
-        let has_left = !self.latest.is_keeper(self.latest.opened.1);
-        if has_left && self.log.committed() >= self.latest.since {
+        let has_left = !self.replica.latest().is_keeper(self.replica.latest().opened.1);
+        if has_left && self.replica.is_view_committed() {
             // That was its last message.
             self.on_leader_lost(out);
             return;
         }
         let is_waiting = self.is_waiting();
-        self.is_stuck &= is_waiting && !is_progress;
-        if self.is_stuck {
+        if !self.watch.on_message(is_waiting && !is_progress) {
             return;
         }
-        self.has_leader = true;
         if !self.is_sequencer() {
             self.role = Role::Follower;
         }
-        self.resume(out);
+        self.watch.resume(out);
         let timeouts = &self.timeouts;
         if !is_waiting {
             out.set(Timer::Trust, timeouts.idle_silence);
@@ -476,27 +412,12 @@ impl Protocol {
         if !self.is_inside() || self.is_sequencer() {
             return;
         }
-        self.has_leader = false;
+        self.watch.on_lost();
         out.set_within(Timer::Pause, self.settings.pause_after);
         let spread = self.timeouts.claim_spread;
-        let is_able = self.is_healthy && !self.is_witness();
+        let is_able = self.eligibility.is_healthy() && !self.is_witness();
         let least = if is_able { Duration::ZERO } else { spread * 5 };
         out.set_about(Timer::Claim, least, spread);
-    }
-
-    pub(super) fn pause(&mut self, out: &mut Outbox) {
-        if !self.is_paused && self.is_inside() {
-            self.is_paused = true;
-            out.notify(Notice::Paused);
-        }
-    }
-
-    pub(super) fn resume(&mut self, out: &mut Outbox) {
-        out.stop(Timer::Pause);
-        if self.is_paused {
-            self.is_paused = false;
-            out.notify(Notice::Resumed);
-        }
     }
 
     /// The highest log index that this member can acknowledge, having all its packets and, if
@@ -505,13 +426,17 @@ impl Protocol {
     /// An application that is far behind holds it back, so that a majority of keepers always has a
     /// state to give.
     pub(super) fn held(&self) -> Index {
-        if self.loading.is_some() {
+        if self.needs_state() {
             return Index(0);
         }
         let behind_max = self.settings.log_entries_max / 2;
-        let (committed, delivered) = (self.log.committed(), self.delivered.at.index);
-        let is_behind = committed.since(delivered) > behind_max;
-        let held = if is_behind { delivered.plus(behind_max as u64) } else { self.ready.at.index };
+        let delivered = self.replica.delivered().at.index;
+        let is_behind = self.replica.undelivered() > behind_max;
+        let held = if is_behind {
+            delivered.plus(behind_max as u64)
+        } else {
+            self.replica.ready().at.index
+        };
         held.min(self.journal.held())
     }
 
@@ -520,9 +445,9 @@ impl Protocol {
     pub(super) fn report(&mut self, must: bool, out: &mut Outbox) {
         let held = self.held();
         // One that is to be replaced counts until it is, and others may become keepers.
-        let is_keeper = self.latest.is_keeper(self.own)
-            || self.delivered.is_keeper(self.own)
-            || (self.may_keep(self.own) && self.lacks_keepers());
+        let is_keeper = self.replica.latest().is_keeper(self.own)
+            || self.replica.delivered().is_keeper(self.own)
+            || (self.eligibility.may_keep(self.own) && self.lacks_keepers());
         let Some(following) = &mut self.following else { return };
         let held = held.min(following.matched);
         if is_keeper && (must || held > following.acknowledged) {
@@ -538,18 +463,30 @@ impl Protocol {
         }
         let following = self.following.filter(|following| following.leader == to);
         let matched = following.map_or(Index(0), |following| following.matched);
-        let committed = self.log.committed().min(matched);
-        let mut held = Held { epoch: self.term, attempt: self.attempt, index, settled: committed };
-        if self.abandoned_term > self.term && self.latest.is_keeper(self.own) {
+        let committed = self.replica.committed().min(matched);
+        let mut held = Held {
+            epoch: self.ballot.term(),
+            attempt: self.tenure.attempt(),
+            index,
+            settled: committed,
+        };
+        if self.ballot.abandoned_term() > self.ballot.term()
+            && self.replica.latest().is_keeper(self.own)
+        {
             // The leader may be deposed, and must win another election.
-            held = Held { epoch: self.abandoned_term, index: Index(0), settled: Index(0), ..held };
+            held = Held {
+                epoch: self.ballot.abandoned_term(),
+                index: Index(0),
+                settled: Index(0),
+                ..held
+            };
         }
-        out.send(to, self.latest.generation, Body::Held(held));
+        out.send(to, self.replica.latest().generation, Body::Held(held));
     }
 
     /// Sends the sequencer a heartbeat.
     pub(super) fn send_follower_heartbeat(&mut self, out: &mut Outbox) {
-        self.learner_snapshot = None;
+        self.transfer.expire_for_learners();
         if !self.is_inside() || self.is_learner() {
             return;
         }
@@ -562,8 +499,7 @@ impl Protocol {
     /// Requests the log entries after the commit index from a voter, unless a request is already
     /// pending.
     pub(super) fn want(&mut self, out: &mut Outbox) {
-        if !self.is_asking {
-            self.is_asking = true;
+        if self.catch_up.begin() {
             self.ask_next_keeper(out);
         }
     }
@@ -571,36 +507,29 @@ impl Protocol {
     pub(super) fn on_want_timer(&mut self, out: &mut Outbox) {
         if self.is_sequencer() {
             // No keeper has entries for the leader, so no answer would end its requests.
-            self.note_answer();
-        } else if self.is_asking && self.is_inside() {
-            self.unanswered = self.unanswered.saturating_add(1).min(UNANSWERED_MAX);
+            self.catch_up.end();
+        } else if self.catch_up.is_asking() && self.is_inside() {
+            self.catch_up.on_timeout();
             self.ask_next_keeper(out);
         }
-    }
-
-    /// Stops retrying the request for missing log entries, because it was answered or is no longer
-    /// needed.
-    pub(super) fn note_answer(&mut self) {
-        self.is_asking = false;
-        self.unanswered = 0;
     }
 
     fn ask_next_keeper(&mut self, out: &mut Outbox) {
         out.set(Timer::Want, self.timeouts.want_every);
         if let Some(keeper) = self.next_keeper() {
-            let body = Body::Want { after: self.log.committed() };
-            out.send(keeper, self.latest.generation, body);
+            let body = Body::Want { after: self.replica.committed() };
+            out.send(keeper, self.replica.latest().generation, body);
         }
     }
 
     /// Picks the next voter or leader, in round-robin order, to ask for missing log entries.
     fn next_keeper(&mut self) -> Option<MemberIncarnation> {
-        let keepers = self.latest.keepers().map(|keeper| keeper.life);
+        let keepers = self.replica.latest().keepers().map(|keeper| keeper.life);
         let sequencer = self.following.map(|following| following.leader);
-        let more = [sequencer, self.trusted].into_iter().flatten();
-        let more = more.filter(|peer| !self.latest.is_keeper(*peer));
+        let more = [sequencer, self.catch_up.trusted()].into_iter().flatten();
+        let more = more.filter(|peer| !self.replica.latest().is_keeper(*peer));
         let sources = keepers.chain(more).collect();
-        self.entry_source.next(sources, self.own)
+        self.catch_up.next_source(sources, self.own)
     }
 
     /// Gives a member the entries that it lacks.
@@ -614,12 +543,12 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         // A member that is further along asks another member next.
-        if after <= self.latest.at.index {
-            let slice = self.log.slice(after, SLICE_MAX);
-            let committed = self.log.committed();
+        if after <= self.replica.latest().at.index {
+            let slice = self.replica.log().slice(after, SLICE_MAX);
+            let committed = self.replica.committed();
             let body = slice
                 .map_or(Body::Gone, |slice| Body::Segment(Segment { settled: committed, slice }));
-            out.send(from, self.latest.generation, body);
+            out.send(from, self.replica.latest().generation, body);
         }
         Ok(())
     }
@@ -635,15 +564,15 @@ impl Protocol {
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let was_recalling = self.is_recalling();
-        let is_authorized = self.latest.is_keeper(from)
+        let is_authorized = self.replica.latest().is_keeper(from)
             || self.following.is_some_and(|following| following.leader == from)
-            || self.trusted == Some(from)
-            || (was_recalling && self.latest.member(from).is_some());
+            || self.catch_up.trusted() == Some(from)
+            || (was_recalling && self.replica.latest().member(from).is_some());
         if !is_authorized || self.is_sequencer() {
             return Err(Reject::Stranger);
         }
         let Segment { settled: committed, mut slice } = segment;
-        let (keep, new) = match self.log.fit(&slice) {
+        let (keep, new) = match self.replica.log().fit(&slice) {
             Fit::Joined { keep, new } => (keep, new),
             Fit::Apart => {
                 self.want(out);
@@ -651,18 +580,17 @@ impl Protocol {
             }
             Fit::Contradicts => return Err(Reject::Contradicts),
         };
-        if slice.last() > self.log.last() || committed > self.log.committed() {
-            self.note_answer();
+        if slice.last() > self.replica.log().last() || committed > self.replica.committed() {
+            self.catch_up.end();
         } else {
-            // Members that were dropped together must not take each other's word for the group's.
-            self.is_asking &= self.unanswered < UNANSWERED_MAX;
+            self.catch_up.on_stale_answer();
         }
-        if slice.last() <= self.log.last() {
+        if slice.last() <= self.replica.log().last() {
             slice.entries.truncate(new.saturating_add(committed.since(keep)));
         }
         let until = slice.last().index;
         self.replace_behind(keep, slice, new, out);
-        self.enter(self.log.last().epoch);
+        self.enter(self.replica.log().last().epoch);
         self.commit(committed.min(until), out);
         if was_recalling && !self.is_recalling() {
             self.campaign(Intent::Recover, out);

@@ -135,15 +135,14 @@ impl Protocol {
     /// followed by `next` if given.
     pub(super) fn open_with(&mut self, next: Option<Kind>, out: &mut Outbox) {
         let certificate = self.take_certificate();
-        self.log.truncate(self.ready.at.index);
-        self.latest = self.ready.clone();
-        let committed = self.log.committed();
-        let opened = self.latest.at.index.next();
+        self.replica.truncate(self.replica.ready().at.index);
+        let committed = self.replica.committed();
+        let opened = self.replica.latest().at.index.next();
         let sequencer =
             Sequencer { opened, sent: committed, sent_commit: committed, ..Sequencer::default() };
         self.role = Role::Sequencer(sequencer);
         self.following = None;
-        self.has_leader = true;
+        self.watch.on_elected();
         self.write(Kind::Opened(certificate), out);
         if let Some(kind) = next {
             self.write(kind, out);
@@ -155,8 +154,8 @@ impl Protocol {
     /// Appends an entry in the current term to the leader's log, and queues it for persistence.
     pub(super) fn write(&mut self, kind: Kind, out: &mut Outbox) {
         assert!(self.is_sequencer(), "only the sequencer writes");
-        let before = self.latest.at.index;
-        self.push(Entry { epoch: self.term, kind });
+        let before = self.replica.latest().at.index;
+        self.replica.push(Entry { epoch: self.ballot.term(), kind });
         self.record_behind(before, out);
         self.note_ready(out);
     }
@@ -165,7 +164,7 @@ impl Protocol {
     /// that arrive in a pacing interval are ordered at its end, in one entry per sender.
     pub(super) fn work(&mut self, out: &mut Outbox) {
         // A sole member sends no log messages.
-        if !self.pauses() || self.latest.members.len() <= 1 {
+        if !self.pauses() || self.replica.latest().members.len() <= 1 {
             self.order(out);
         }
         self.advance_commit(out);
@@ -187,10 +186,10 @@ impl Protocol {
         if !self.is_sequencer() {
             return;
         }
-        for position in 0..self.latest.members.len() {
-            while let Some(member) = self.latest.members.get(position)
+        for position in 0..self.replica.latest().members.len() {
+            while let Some(member) = self.replica.latest().members.get(position)
                 && let Some(next) = self.next_entry(member)
-                && self.log.uncommitted() < UNCOMMITTED_MAX
+                && self.replica.log().uncommitted() < UNCOMMITTED_MAX
             {
                 let index = member.seat;
                 let (Next::Run(until) | Next::Skip(until)) = next;
@@ -210,8 +209,8 @@ impl Protocol {
     /// The previous view's voters, if the latest view change is uncommitted and comes after index
     /// `entry`. Otherwise empty.
     pub(super) fn outgoing_behind(&self, entry: Index) -> &[MemberIncarnation] {
-        if self.latest.since > self.log.committed().max(entry) {
-            &self.latest.outgoing
+        if self.replica.latest().since > self.replica.committed().max(entry) {
+            &self.replica.latest().outgoing
         } else {
             &[]
         }
@@ -225,7 +224,8 @@ impl Protocol {
             let progress = sequencer.progress.get(&member);
             if member == self.own { own_held } else { progress.copied().unwrap_or_default().held }
         };
-        let mut committed = quorum_index(self.latest.keepers().map(|keeper| held(keeper.life)));
+        let mut committed =
+            quorum_index(self.replica.latest().keepers().map(|keeper| held(keeper.life)));
         // Most of the former keepers must know of a new one, to vote for it.
         let outgoing = self.outgoing_behind(sequencer.opened);
         if !outgoing.is_empty() {
@@ -236,17 +236,17 @@ impl Protocol {
             let known = sequencer.progress.values().map(|progress| progress.committed);
             committed = known.max().unwrap_or_default();
         }
-        if committed <= self.log.committed() {
+        if committed <= self.replica.committed() {
             return;
         }
         // Only after these entries may the view change again.
-        let last_change = self.latest.since.max(sequencer.opened);
-        let is_change = self.log.committed() < last_change && committed >= last_change;
+        let last_change = self.replica.latest().since.max(sequencer.opened);
+        let is_change = self.replica.committed() < last_change && committed >= last_change;
         self.commit(committed, out);
-        self.resume(out);
+        self.watch.resume(out);
         if is_change {
             self.note_change(out);
-            if !self.latest.is_keeper(self.own) {
+            if !self.replica.latest().is_keeper(self.own) {
                 self.retire(out);
             }
         }
@@ -262,34 +262,38 @@ impl Protocol {
 
     /// Sends the entries that were not sent yet.
     fn send_log(&mut self, out: &mut Outbox) {
-        let (term, committed) = (self.term, self.log.committed());
+        let (term, committed) = (self.ballot.term(), self.replica.committed());
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        let after = sequencer.sent.max(self.log.start());
-        let Some(slice) = self.log.slice(after, SLICE_MAX) else { return };
+        let after = sequencer.sent.max(self.replica.log().start());
+        let Some(slice) = self.replica.log().slice(after, SLICE_MAX) else { return };
         sequencer.sent = slice.last().index;
         sequencer.sent_commit = committed;
         out.send_all(
-            self.latest.generation,
+            self.replica.latest().generation,
             Body::Append(Append { epoch: term, settled: committed, slice }),
         );
         if !self.settings.log_gap.is_zero() {
             if sequencer.in_a_row == 0 {
-                out.set(Timer::Pace, sequencer.pause(self.latest.members.len(), &self.settings));
+                out.set(
+                    Timer::Pace,
+                    sequencer.pause(self.replica.latest().members.len(), &self.settings),
+                );
             }
             sequencer.in_a_row = sequencer.in_a_row.saturating_add(1);
         }
-        let is_busy = self.log.uncommitted() > 0;
+        let is_busy = self.replica.log().uncommitted() > 0;
         out.set(Timer::Beat, if is_busy { self.settings.beat } else { self.settings.idle_beat });
     }
 
     /// Whether the leader has entries or a commit index that it has not sent yet.
     fn has_news(&self, sequencer: &Sequencer) -> bool {
-        sequencer.sent < self.latest.at.index || sequencer.sent_commit < self.log.committed()
+        sequencer.sent < self.replica.latest().at.index
+            || sequencer.sent_commit < self.replica.committed()
     }
 
     pub(super) fn on_pace(&mut self, out: &mut Outbox) {
         self.order(out);
-        let last = self.latest.at.index;
+        let last = self.replica.latest().at.index;
         if let Role::Sequencer(sequencer) = &mut self.role {
             let is_busy = sequencer.sent < last;
             (sequencer.in_a_row, sequencer.is_busy) = (0, is_busy);
@@ -300,7 +304,7 @@ impl Protocol {
 
     /// Sends a heartbeat, with all entries that are not committed.
     pub(super) fn send_heartbeat(&mut self, out: &mut Outbox) {
-        let committed = self.log.committed();
+        let committed = self.replica.committed();
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         sequencer.sent = sequencer.sent.min(committed);
         self.send_log(out);
@@ -314,9 +318,9 @@ impl Protocol {
         held: Held,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let last = self.latest.at.index;
-        if let Some(surveyed) = self.surveyed.as_mut().filter(|_| !self.has_leader) {
-            surveyed.extend(self.latest.member(from).map(|member| member.life));
+        let last = self.replica.latest().at.index;
+        if let Some(surveyed) = self.surveyed.as_mut().filter(|_| !self.watch.has_leader()) {
+            surveyed.extend(self.replica.latest().member(from).map(|member| member.life));
         }
         if matches!(self.role, Role::Candidate(_)) && self.electors().contains(&from) {
             // A keeper has voted in a later term. The next election is for one after that.
@@ -324,8 +328,8 @@ impl Protocol {
             return Ok(());
         }
         let Role::Sequencer(sequencer) = &mut self.role else { return Err(Reject::Unasked) };
-        let member = self.latest.member(from);
-        if member.is_none() && !self.latest.outgoing.contains(&from) {
+        let member = self.replica.latest().member(from);
+        if member.is_none() && !self.replica.latest().outgoing.contains(&from) {
             return Err(Reject::Stranger);
         }
         if member.is_some_and(|member| member.attempt != held.attempt) {
@@ -334,15 +338,15 @@ impl Protocol {
         let progress = sequencer.progress.entry(from).or_default();
         progress.missed = 0;
         if let Some(member) = member {
-            self.downs.remove(&member.sender());
+            self.eligibility.mark_alive(member);
         }
-        let may_rise = self.latest.is_keeper(from);
-        if held.epoch < self.term || (held.epoch > self.term && !may_rise) {
+        let may_rise = self.replica.latest().is_keeper(from);
+        if held.epoch < self.ballot.term() || (held.epoch > self.ballot.term() && !may_rise) {
             return Err(Reject::Stale);
         }
-        if held.epoch > self.term {
+        if held.epoch > self.ballot.term() {
             // A keeper has voted in a later term, and can't go back.
-            self.term = held.epoch;
+            self.ballot.enter(held.epoch);
             self.step_down(out);
             return Ok(());
         }
@@ -360,7 +364,7 @@ impl Protocol {
     /// Steps down as the leader. This member may start another election at once.
     pub(super) fn step_down(&mut self, out: &mut Outbox) {
         self.role = Role::Follower;
-        self.voted_for = None;
+        self.ballot.forget_vote();
         out.stop_all([Timer::Beat, Timer::Pace, Timer::Sweep, Timer::View]);
         self.on_leader_lost(out);
         self.on_election_timeout(out);
@@ -376,7 +380,7 @@ impl Protocol {
     /// has just died, the remaining pair could never commit anything.
     pub(super) fn before_leave(&mut self, leaver: MemberIncarnation, out: &mut Outbox) {
         let keepers: Vec<MemberIncarnation> =
-            self.latest.keepers().map(|keeper| keeper.life).collect();
+            self.replica.latest().keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
             self.probe_members(|member| member != leaver && keepers.contains(&member), out);
         }
@@ -397,12 +401,12 @@ impl Protocol {
     /// Runs the leader's periodic liveness check: steps down if no quorum responds, and otherwise
     /// updates the membership.
     pub(super) fn on_sweep(&mut self, out: &mut Outbox) {
-        let committed = self.log.committed();
+        let committed = self.replica.committed();
         let Role::Sequencer(sequencer) = &self.role else { return };
         // This sequencer needs the former keepers for its view. The next one will not.
         let outgoing = self.outgoing_behind(sequencer.opened).to_vec();
         let keepers: Vec<MemberIncarnation> =
-            self.latest.keepers().map(|keeper| keeper.life).collect();
+            self.replica.latest().keepers().map(|keeper| keeper.life).collect();
         self.count_sweep(&outgoing);
         if self.are_most_silent(&keepers) || self.are_most_silent(&outgoing) {
             self.step_down(out);
@@ -419,8 +423,9 @@ impl Protocol {
     /// former voters in `outgoing`.
     fn count_sweep(&mut self, outgoing: &[MemberIncarnation]) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        let gone = outgoing.iter().copied().filter(|peer| self.latest.member(*peer).is_none());
-        let members = self.latest.members.iter().map(|member| member.life);
+        let gone =
+            outgoing.iter().copied().filter(|peer| self.replica.latest().member(*peer).is_none());
+        let members = self.replica.latest().members.iter().map(|member| member.life);
         for peer in members.chain(gone).filter(|peer| *peer != self.own) {
             let initial = Progress { missed: MISSED_INITIALLY, ..Progress::default() };
             let progress = sequencer.progress.entry(peer).or_insert(initial);

@@ -2,13 +2,12 @@
 
 use core::time::Duration;
 
+use super::state::{Ballot, Replica, Tenure};
 use super::{Outbox, Protocol};
-use crate::codec::records::HardState;
 use crate::entry::Kind;
 use crate::event::Reject;
 use crate::ids::{Incarnation, Index, MemberIncarnation};
 use crate::journal::{Journal, Keep, Saved, SavedLog};
-use crate::log::Log;
 use crate::message::{Body, Intent, Message, To};
 use crate::outbox::Timer;
 use crate::settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
@@ -18,52 +17,42 @@ impl Protocol {
     /// keeps its former incarnation, which [`own`](Self::own) returns.
     #[must_use]
     pub fn restore(own: MemberIncarnation, settings: Settings, saved: Saved) -> Self {
-        let mut it = Self::new(own, settings);
-        let HardState { term, voted_for } = saved.promise;
-        (it.term, it.voted_for) = (term, voted_for);
-        it.journal = Journal::restored(it.settings.keep, &saved);
-        let Some(SavedLog { member, attempt, start, entries }) = saved.log else { return it };
-        (it.own, it.attempt) = (member, attempt);
-        it.log = Log::starting(start.at);
-        (it.latest, it.ready, it.delivered) = (start.clone(), start.clone(), start);
+        let mut protocol = Self::new(own, settings);
+        protocol.ballot = Ballot::restored(saved.promise);
+        protocol.journal = Journal::restored(protocol.settings.keep, &saved);
+        let Some(SavedLog { member, attempt, start, entries }) = saved.log else { return protocol };
+        let mut replica = Replica::starting(start);
         for entry in entries {
-            it.push(entry);
+            replica.push(entry);
         }
-        let log_term = it.log.last().epoch;
-        if log_term > it.term {
-            (it.term, it.voted_for) = (log_term, None);
-        }
-        it.is_waiting_to_resume = it.is_inside();
-        if !it.is_inside() {
+        protocol.ballot.enter(replica.log().last().epoch);
+        if replica.latest().view == 0 {
             // Only the first entry of a group that was never founded is there.
-            let journal = core::mem::take(&mut it.journal);
-            it = Self { term: it.term, voted_for: it.voted_for, ..Self::new(own, it.settings) };
-            it.journal = journal;
-            it.journal.restart();
+            protocol.journal.restart();
+            return protocol;
         }
-        it
+        let tenure = Tenure::restored(own.incarnation, attempt);
+        Self { own: member, tenure, replica, ..protocol }
     }
 
     /// Resumes this member's place in the group after a restart, and asks the leader to order its
     /// new packet stream from sequence number `next`.
     pub(super) fn on_resume(&mut self, next: u64, out: &mut Outbox) -> Result<(), Reject> {
-        if !self.is_waiting_to_resume {
+        if !self.tenure.resume(next) {
             return Err(Reject::Unasked);
         }
-        self.is_waiting_to_resume = false;
-        self.resumed = Some(next);
-        self.log.commit(self.surely_committed());
-        self.deliver_view();
+        self.replica.commit(self.surely_committed());
+        self.deliveries.push_view(self.replica.delivered());
         self.follow_streams(out);
         // A live sequencer sends a heartbeat within one interval, and a sole keeper has none to
         // wait for.
-        let is_sole = self.latest.keepers().all(|keeper| keeper.life == self.own);
+        let is_sole = self.replica.latest().keepers().all(|keeper| keeper.life == self.own);
         out.set(
             Timer::Trust,
             if is_sole { Duration::ZERO } else { self.settings.idle_beat * 3 / 2 },
         );
         self.note_ready(out);
-        self.journal.ready(self.ready.at.index, out);
+        self.journal.ready(self.replica.ready().at.index, out);
         self.ask_for_stream(out);
         Ok(())
     }
@@ -73,12 +62,20 @@ impl Protocol {
     /// uncommitted. Without it, a new leader would resend the whole log with each heartbeat.
     fn surely_committed(&self) -> Index {
         let is_run = |index: &u64| {
-            self.log.get(Index(*index)).is_some_and(|entry| matches!(entry.kind, Kind::Run { .. }))
+            self.replica
+                .log()
+                .get(Index(*index))
+                .is_some_and(|entry| matches!(entry.kind, Kind::Run { .. }))
         };
-        let last_run = (self.log.start().0..=self.log.last().index.0).rev().find(is_run);
+        let last_run =
+            (self.replica.log().start().0..=self.replica.log().last().index.0).rev().find(is_run);
         // Likewise it changes a view only once that is committed. A founder that took its group for
         // a failed attempt would let another generation overwrite its log.
-        let mut entries = self.log.between(self.log.start(), self.log.last().index).into_iter();
+        let mut entries = self
+            .replica
+            .log()
+            .between(self.replica.log().start(), self.replica.log().last().index)
+            .into_iter();
         let is_founded = entries.any(|it| matches!(&it.kind, Kind::View(view) if !view.founds));
         Index(last_run.unwrap_or(0).saturating_sub(UNCOMMITTED_MAX as u64).max(is_founded.into()))
     }
@@ -87,13 +84,13 @@ impl Protocol {
     /// the log names that stream.
     pub(super) fn ask_for_stream(&mut self, out: &mut Outbox) {
         self.note_stream();
-        let Some(next) = self.resumed else { return };
-        let stream = self.stream;
+        let Some(next) = self.tenure.first_unordered() else { return };
+        let stream = self.tenure.stream();
         if self.is_sequencer() {
             // It is refused if the entry is there, but not delivered yet.
             let _ = self.on_stream(self.own, stream, next, out);
         } else {
-            out.send_all(self.latest.generation, Body::Resume { stream, next });
+            out.send_all(self.replica.latest().generation, Body::Resume { stream, next });
         }
         out.set(Timer::Join, self.timeouts.join_every);
     }
@@ -101,9 +98,9 @@ impl Protocol {
     /// Ends the pending resume request once the delivered log names this member's new packet
     /// stream.
     pub(super) fn note_stream(&mut self) {
-        let stream = self.stream;
-        let is_known = self.delivered.member(self.own).is_some_and(|own| own.stream == stream);
-        self.resumed.take_if(|_| is_known);
+        if let Some(own) = self.replica.delivered().member(self.own) {
+            self.tenure.on_ordered(own.stream);
+        }
     }
 
     /// As leader, handles a restarted member's request to include its new packet stream in the
@@ -118,7 +115,7 @@ impl Protocol {
         if !self.is_sequencer() {
             return Err(Reject::Unasked);
         }
-        let member = self.latest.member(from).ok_or(Reject::Stranger)?;
+        let member = self.replica.latest().member(from).ok_or(Reject::Stranger)?;
         if member.stream >= stream {
             return Err(Reject::Stale);
         }
@@ -135,17 +132,10 @@ impl Protocol {
         intent: Intent,
         out: &mut Outbox,
     ) {
-        if self.voted_for != Some((candidate, intent)) {
-            self.voted_for = Some((candidate, intent));
-            self.journal.promise(self.promised(), out);
+        if !self.ballot.has_voted_for(candidate, intent) {
+            self.ballot.vote(candidate, intent);
+            self.journal.promise(self.ballot.hard_state(), out);
         }
-    }
-
-    fn promised(&self) -> HardState {
-        if self.abandoned_term > self.term {
-            return HardState { term: self.abandoned_term, voted_for: None };
-        }
-        HardState { term: self.term, voted_for: self.voted_for }
     }
 
     /// Sends a vote once it is on disk.
@@ -153,7 +143,7 @@ impl Protocol {
         if self.journal.has_promised() {
             out.messages.push_back((To::One(to), vote));
         } else {
-            self.withheld = Some((to, vote));
+            self.ballot.withhold(to, vote);
         }
     }
 
@@ -162,8 +152,9 @@ impl Protocol {
     /// packets then shares one disk sync with them.
     #[must_use]
     pub fn may_defer_records(&self) -> bool {
-        let ready = self.ready.at.index;
-        let awaits_packets = self.log.committed() <= ready && ready < self.latest.at.index;
+        let ready = self.replica.ready().at.index;
+        let awaits_packets =
+            self.replica.committed() <= ready && ready < self.replica.latest().at.index;
         awaits_packets && self.journal.has_promised() && self.journal.held() >= ready
     }
 
@@ -172,7 +163,7 @@ impl Protocol {
     pub(super) fn on_stored(&mut self, number: u64, out: &mut Outbox) {
         self.journal.on_stored(number);
         if self.journal.has_promised()
-            && let Some((to, vote)) = self.withheld.take()
+            && let Some((to, vote)) = self.ballot.take_withheld()
         {
             out.messages.push_back((To::One(to), vote));
         }
@@ -187,33 +178,33 @@ impl Protocol {
         match self.journal.keep() {
             Keep::Nothing => return,
             Keep::Promises => return self.journal.bind(out),
-            Keep::Log if self.loading.is_some() => return,
+            Keep::Log if self.needs_state() => return,
             Keep::Log => (),
         }
         let mut after = keep;
         if !self.journal.is_started() {
-            after = self.delivered.at.index;
-            let (promise, roster) = (self.promised(), self.delivered.clone());
-            self.journal.start((self.own, self.attempt), promise, roster, out);
+            after = self.replica.delivered().at.index;
+            let (promise, roster) = (self.ballot.hard_state(), self.replica.delivered().clone());
+            self.journal.start((self.own, self.tenure.attempt()), promise, roster, out);
         }
-        while let Some(slice) = self.log.slice(after, SLICE_MAX)
+        while let Some(slice) = self.replica.log().slice(after, SLICE_MAX)
             && !slice.entries.is_empty()
         {
             after = slice.last().index;
             self.journal.entries(slice, out);
         }
-        self.journal.ready(self.ready.at.index, out);
+        self.journal.ready(self.replica.ready().at.index, out);
     }
 
     /// Starts a new write-ahead log file from a snapshot of the application's current state, so
     /// that the file stays short.
     pub(super) fn checkpoint(&mut self, out: &mut Outbox) -> Result<(), Reject> {
-        let is_ready = self.is_inside() && self.loading.is_none() && self.due.is_empty();
+        let is_ready = self.is_inside() && !self.needs_state() && self.deliveries.is_empty();
         if !is_ready || self.journal.keep() != Keep::Log {
             return Err(Reject::Unasked);
         }
         self.journal.restart();
-        self.record_behind(self.delivered.at.index, out);
+        self.record_behind(self.replica.delivered().at.index, out);
         Ok(())
     }
 }

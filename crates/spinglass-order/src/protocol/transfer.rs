@@ -7,24 +7,13 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use super::election::Role;
+use super::state::Loading;
 use super::{Outbox, Protocol};
 use crate::event::{LogEvent, Notice, Reject};
 use crate::ids::{Generation, Index, MemberIncarnation};
 use crate::message::{Body, StateName};
 use crate::outbox::Timer;
 use crate::roster::Roster;
-
-/// The progress of a member's snapshot transfer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Loading {
-    /// The member needs a snapshot, and is waiting for another member to offer one.
-    Wanted,
-    /// The snapshot at this log index is being fetched.
-    Fetching(Index),
-    /// The snapshot at this log index is loaded, but the local log does not have or has not
-    /// committed that entry yet.
-    Loaded(Index),
-}
 
 impl Protocol {
     /// Answers a snapshot request: provides a snapshot to a member, or replies `LeftOut` if the
@@ -34,20 +23,20 @@ impl Protocol {
         from: MemberIncarnation,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        if !self.is_inside() || self.loading.is_some() || self.is_witness() {
+        if !self.is_inside() || self.needs_state() || self.is_witness() {
             return Err(Reject::Unasked);
         }
         // A keeper must not forget the log before the view without it is committed. And a member
         // that lags, or has just restarted, may not know of its join yet.
-        let is_committed = self.latest.since <= self.log.committed();
+        let is_committed = self.replica.is_view_committed();
         let is_out = match &self.role {
-            Role::Sequencer(sequencer) => self.log.committed() >= sequencer.opened,
-            Role::Follower | Role::Candidate(_) => self.latest.is_former(from, 0),
+            Role::Sequencer(sequencer) => self.replica.committed() >= sequencer.opened,
+            Role::Follower | Role::Candidate(_) => self.replica.latest().is_former(from, 0),
         };
-        if self.delivered.member(from).is_some() {
+        if self.replica.delivered().member(from).is_some() {
             self.provide(&[from], out);
-        } else if is_committed && is_out && self.latest.member(from).is_none() {
-            out.send(from, self.latest.generation, Body::LeftOut);
+        } else if is_committed && is_out && self.replica.latest().member(from).is_none() {
+            out.send(from, self.replica.latest().generation, Body::LeftOut);
         }
         Ok(())
     }
@@ -56,36 +45,30 @@ impl Protocol {
     /// delivered entry, or reuses one in progress.
     pub(super) fn provide(&mut self, recipients: &[MemberIncarnation], out: &mut Outbox) {
         let needs_state = |member: &MemberIncarnation| {
-            self.delivered.member(*member).is_some_and(|it| !it.is_lent)
+            self.replica.delivered().member(*member).is_some_and(|it| !it.is_lent)
         };
         let names_all =
             |roster: &Roster| recipients.iter().all(|member| roster.member(*member).is_some());
         let needs_any = recipients.iter().any(needs_state);
-        let made = self.making.take();
-        let roster = match &made {
+        let roster = match self.transfer.making() {
             Some(roster) if needs_any && names_all(roster) => roster.clone(),
-            _ => self.delivered.clone(),
+            _ => self.replica.delivered().clone(),
         };
         for member in recipients.iter().filter(|member| **member != self.own) {
             out.send(*member, roster.generation, Body::Welcome(Box::new(roster.clone())));
         }
-        if !needs_any {
-            self.making = made;
-            return;
+        let at = roster.at.index;
+        if needs_any && self.transfer.make(roster) {
+            self.deliveries.push(LogEvent::StateWanted { at });
         }
-        if made.as_ref() != Some(&roster) {
-            self.due.push_back(LogEvent::StateWanted { at: roster.at.index });
-        }
-        self.making = Some(roster);
     }
 
     /// Offers a snapshot that the application has finished to the members and learners that need
     /// it.
     pub(super) fn on_state_made(&mut self, at: Index, state: Option<StateName>, out: &mut Outbox) {
-        let is_for_learners = self.offer_to_learners(at, state, out) && self.making.is_none();
-        self.making.take_if(|roster| roster.at.index <= at);
-        if let Some(state) = state.filter(|_| !is_for_learners) {
-            out.send_all(self.latest.generation, Body::Offer { at, state });
+        let is_for_members = self.transfer.on_made(at, state, out);
+        if is_for_members && let Some(state) = state {
+            out.send_all(self.replica.latest().generation, Body::Offer { at, state });
         }
     }
 
@@ -97,8 +80,8 @@ impl Protocol {
         out: &mut Outbox,
     ) -> Result<(), Reject> {
         let wants_promotion = self.learner.as_ref().is_some_and(|it| it.pending_join.is_some());
-        let has_asked = wants_promotion || self.loading.is_some();
-        let is_asked = self.pending_join.is_some() || (has_asked && self.is_known(from));
+        let has_asked = wants_promotion || self.needs_state();
+        let is_asked = self.joining.request().is_some() || (has_asked && self.is_known(from));
         if !is_asked {
             return Err(Reject::Unasked);
         }
@@ -109,7 +92,7 @@ impl Protocol {
     /// Whether a peer is a member of the latest view, or the caller has explicitly chosen to trust
     /// it.
     pub(super) fn is_known(&self, peer: MemberIncarnation) -> bool {
-        self.latest.member(peer).is_some() || self.trusted == Some(peer)
+        self.replica.latest().member(peer).is_some() || self.catch_up.trusted() == Some(peer)
     }
 
     /// Suspends deliveries and requests a snapshot, without which the application cannot continue.
@@ -118,7 +101,7 @@ impl Protocol {
         if !self.is_inside() {
             return;
         }
-        self.loading = Some(Loading::Wanted);
+        self.transfer.want();
         if self.is_sequencer() {
             self.step_down(out);
         }
@@ -128,22 +111,23 @@ impl Protocol {
     /// Whether this member is a witness: it has no application, and only keeps the log.
     #[must_use]
     pub fn is_witness(&self) -> bool {
-        !self.is_learner() && self.delivered.member(self.own).is_some_and(|own| own.is_lent)
+        !self.is_learner()
+            && self.replica.delivered().member(self.own).is_some_and(|own| own.is_lent)
     }
 
     /// Requests a snapshot from the next member in turn; no quorum is needed. Non-voters are asked
     /// too, since voters that have just restarted may all lack the state.
     pub(super) fn ask_for_state(&mut self, out: &mut Outbox) {
         out.set(Timer::Join, self.timeouts.join_every);
-        let with_state = self.latest.members.iter().filter(|member| !member.is_lent);
+        let with_state = self.replica.latest().members.iter().filter(|member| !member.is_lent);
         let mut sources: Vec<MemberIncarnation> = with_state.map(|member| member.life).collect();
-        sources.sort_by_key(|peer| !self.latest.is_keeper(*peer));
-        sources.extend(self.trusted);
-        if let Some(member) = self.state_source.next(sources, self.own) {
-            let state_from = Some(self.delivered.at.index.max(self.given));
+        sources.sort_by_key(|peer| !self.replica.latest().is_keeper(*peer));
+        sources.extend(self.catch_up.trusted());
+        if let Some(member) = self.transfer.next_source(sources, self.own) {
+            let state_from = Some(self.transfer.oldest_useful(self.replica.delivered().at.index));
             let body =
                 if self.is_learner() { Body::Follow { state_from } } else { Body::NeedState };
-            out.send(member, self.latest.generation, body);
+            out.send(member, self.replica.latest().generation, body);
         }
     }
 
@@ -155,17 +139,19 @@ impl Protocol {
         generation: Generation,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        if !self.is_asking || !(self.latest.is_keeper(from) || self.trusted == Some(from)) {
+        if !self.catch_up.is_asking()
+            || !(self.replica.latest().is_keeper(from) || self.catch_up.trusted() == Some(from))
+        {
             return Err(Reject::Unasked);
         }
-        self.note_answer();
-        if generation != self.latest.generation && self.log.committed() == Index(0) {
+        self.catch_up.end();
+        if generation != self.replica.latest().generation && self.replica.committed() == Index(0) {
             // This member has only seen an attempt to found the group. Another one succeeded.
             self.forget_group(out);
             return Ok(());
         }
         // A state that was found meanwhile is of no use without the entries after it.
-        if self.loading != Some(Loading::Wanted) {
+        if !self.transfer.is_wanted() {
             self.need_state(out);
         }
         Ok(())
@@ -178,12 +164,10 @@ impl Protocol {
         state: StateName,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
-        let least = self.delivered.at.index.max(self.given);
-        let is_wanted = self.loading == Some(Loading::Wanted) && at >= least;
-        if !is_wanted || !self.is_known(provider) {
+        let delivered = self.replica.delivered().at.index;
+        if !self.is_known(provider) || !self.transfer.accept(at, delivered) {
             return Err(Reject::Unasked);
         }
-        self.loading = Some(Loading::Fetching(at));
         out.stop(Timer::Join);
         out.notify(Notice::StateOffered { at, state, provider });
         Ok(())
@@ -192,16 +176,15 @@ impl Protocol {
     /// Records that the application has loaded the snapshot at index `at`. Requests a newer one if
     /// the log has been compacted past it.
     pub(super) fn on_state(&mut self, at: Index, out: &mut Outbox) -> Result<(), Reject> {
-        if self.loading != Some(Loading::Fetching(at)) {
+        if self.transfer.loading() != Some(Loading::Fetching(at)) {
             return Err(Reject::Unasked);
         }
-        if at < self.delivered.at.index {
+        if at < self.replica.delivered().at.index {
             // The log has moved on too far meanwhile. The application must not go back.
             self.need_state(out);
             return Err(Reject::Stale);
         }
-        self.loading = Some(Loading::Loaded(at));
-        self.given = at;
+        self.transfer.on_loaded(at);
         self.use_state(out);
         Ok(())
     }
@@ -209,38 +192,33 @@ impl Protocol {
     /// Resumes deliveries after the loaded snapshot, once its log index is committed at this
     /// member.
     pub(super) fn use_state(&mut self, out: &mut Outbox) {
-        let Some(Loading::Loaded(at)) = self.loading else { return };
-        if at < self.delivered.at.index {
+        let Some(Loading::Loaded(at)) = self.transfer.loading() else { return };
+        if at < self.replica.delivered().at.index {
             // The log has moved on too far meanwhile.
             self.need_state(out);
             return;
         }
-        if at > self.log.committed() {
+        if at > self.replica.committed() {
             return;
         }
-        for entry in self.log.between(self.delivered.at.index, at) {
-            self.delivered.apply(entry);
-        }
+        let skips_packets = self.replica.deliver_through(at);
         self.promote_learner(out);
-        if self.delivered.member(self.own).is_none() && !self.is_learner() {
+        if self.replica.delivered().member(self.own).is_none() && !self.is_learner() {
             // The state is from after the view without this member.
             self.forget_group(out);
             return;
         }
-        if self.ready.at.index < at {
-            // Packets before the state are of no use.
-            self.ready = self.delivered.clone();
+        if skips_packets {
             self.note_ready(out);
         }
-        self.loading = None;
+        self.transfer.complete();
         // The state has all that the application has not taken yet.
-        self.due.clear();
-        (self.making, self.learner_snapshot) = (None, None);
-        self.delivered_view = 0;
+        self.deliveries.discard();
+        self.deliveries.forget_view();
         self.journal.restart();
-        self.record_behind(self.delivered.at.index, out);
+        self.record_behind(self.replica.delivered().at.index, out);
         out.set(Timer::Join, self.timeouts.join_every);
-        self.deliver_view();
+        self.deliveries.push_view(self.replica.delivered());
         self.report(false, out);
     }
 }

@@ -30,22 +30,21 @@ impl Protocol {
 
     /// Whether the group has fewer voting replicas than it should.
     pub(super) fn lacks_keepers(&self) -> bool {
-        let wanted = self.profiles.as_ref().map(|profiles| profiles.keepers);
-        let wanted = wanted.unwrap_or_else(|| self.keepers_for(self.latest.members.iter()));
-        self.latest.keepers().count() < wanted
+        let latest = self.replica.latest();
+        latest.keepers().count() < self.eligibility.keepers_wanted(latest, &self.settings)
     }
 
     /// As leader, appends a membership change if one is needed and the previous one has committed.
     pub(super) fn change_view(&mut self, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &self.role else { return };
-        let committed = self.log.committed();
-        if committed < sequencer.opened || committed < self.latest.since {
+        let committed = self.replica.committed();
+        if committed < sequencer.opened || committed < self.replica.latest().since {
             // The commit of that entry leads here again.
             return;
         }
         let Some(change) = self.next_view(sequencer) else { return };
         self.write(Kind::View(change), out);
-        let latest = &self.latest;
+        let latest = self.replica.latest();
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         sequencer.providers = sequencer.providers.wrapping_add(1);
         // Entries that a member held before it joined again do not count.
@@ -59,7 +58,7 @@ impl Protocol {
         }
         sequencer.joins.retain(|joiner, join| !has_joined(joiner, join.attempt));
         sequencer.leaving.retain(|index| latest.member_at(*index).is_some());
-        self.downs.retain(|sender| latest.with_sender(*sender).is_some());
+        self.eligibility.forget_absent(latest);
         let is_left = |peer: &MemberIncarnation| latest.member(*peer).is_some();
         sequencer.progress.retain(|peer, _| is_left(peer) || latest.outgoing.contains(peer));
         self.work(out);
@@ -68,8 +67,9 @@ impl Protocol {
     fn next_view(&self, sequencer: &Sequencer) -> Option<Change> {
         let is_gone = |member: &&Member| self.is_gone(member, sequencer);
         let (gone, stay): (Vec<&Member>, Vec<&Member>) =
-            self.latest.members.iter().partition(is_gone);
-        let keepers: Vec<MemberIndex> = self.latest.keepers().map(|keeper| keeper.seat).collect();
+            self.replica.latest().members.iter().partition(is_gone);
+        let keepers: Vec<MemberIndex> =
+            self.replica.latest().keepers().map(|keeper| keeper.seat).collect();
         let next_keepers = self.next_keepers(&stay, sequencer);
         let is_same = next_keepers.as_ref().is_none_or(|next| *next == keepers);
         let keepers = next_keepers.unwrap_or(keepers);
@@ -77,14 +77,14 @@ impl Protocol {
         let left: Vec<MemberIndex> = indexes.filter(|index| !keepers.contains(index)).collect();
         // A member that forgot the group first gives up its former member index.
         let is_in_view = |joiner: MemberIncarnation| {
-            self.latest.member(joiner).is_some_and(|member| !left.contains(&member.seat))
+            self.replica.latest().member(joiner).is_some_and(|member| !left.contains(&member.seat))
         };
         let joins = sequencer.joins.iter().filter(|(joiner, _)| !is_in_view(**joiner));
-        let capacity = MEMBERS_MAX.saturating_sub(self.latest.members.len() - left.len());
+        let capacity = MEMBERS_MAX.saturating_sub(self.replica.latest().members.len() - left.len());
         let joined = |(joiner, join): (&MemberIncarnation, &Join)| {
             // Packets must not be ordered twice.
             let sender = MemberIncarnation { incarnation: join.stream, ..*joiner };
-            let ordered = self.latest.with_sender(sender).map_or(0, |member| member.next);
+            let ordered = self.replica.latest().with_sender(sender).map_or(0, |member| member.next);
             Joined::new(*joiner, Join { next: join.next.max(ordered), ..*join })
         };
         let joined: Vec<Joined> = joins.take(capacity).map(joined).collect();
@@ -98,21 +98,26 @@ impl Protocol {
     /// The voters that the placement rules choose for the group. `None` while profiles are in use
     /// and a current voter has none.
     fn target(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Target> {
-        let present = || self.latest.keepers();
-        if self.profiles.is_some() && present().any(|keeper| self.profile(keeper).is_none()) {
+        let present = || self.replica.latest().keepers();
+        if self.eligibility.has_profiles()
+            && present().any(|keeper| self.eligibility.profile(keeper).is_none())
+        {
             return None;
         }
         let lost = || present().filter(|keeper| self.is_lost(keeper, sequencer));
         // Two keepers would tolerate no more than three with a lost one, whose return helps.
-        let retains = self.retains_keepers && present().count() == 3 && lost().count() == 1;
-        let retained =
-            lost().filter(|it| (retains || self.keeps_vote(it)) && self.may_return(it, sequencer));
-        let allowed = stay.iter().copied().filter(|member| self.may_keep(member.life));
+        let retains =
+            self.eligibility.retains_keepers() && present().count() == 3 && lost().count() == 1;
+        let retained = lost().filter(|it| {
+            (retains || self.eligibility.keeps_vote(it)) && self.may_return(it, sequencer)
+        });
+        let allowed = stay.iter().copied().filter(|member| self.eligibility.may_keep(member.life));
         let eligible = |member: &Member| self.eligible(member, sequencer);
         let members: Vec<Eligible> = allowed.chain(retained).filter_map(eligible).collect();
         // Between the two steps of a replacement the number is even.
         let is_changing = present().count().is_multiple_of(2);
-        let size = if is_changing { self.latest.outgoing.len() } else { present().count() };
+        let size =
+            if is_changing { self.replica.latest().outgoing.len() } else { present().count() };
         let mut target = placement::target(&members, size, &self.settings);
         if target.keepers.is_empty() {
             // No allowed member is able to keep the log. Any keeper is better than none.
@@ -127,14 +132,20 @@ impl Protocol {
     /// Collects the properties by which `member` is ranked as a voter. `None` if profiles are in
     /// use and it has none yet.
     fn eligible(&self, member: &Member, sequencer: &Sequencer) -> Option<Eligible> {
-        let profile = if self.profiles.is_some() { Some(self.profile(member)?) } else { None };
+        let profile = if self.eligibility.has_profiles() {
+            Some(self.eligibility.profile(member)?)
+        } else {
+            None
+        };
         let is_active = self.is_active(member, sequencer);
-        let is_expected =
-            !is_active && self.keeps_vote(member) && !self.is_overdue(member, sequencer);
+        let is_expected = !is_active
+            && self.eligibility.keeps_vote(member)
+            && !self.is_overdue(member, sequencer);
         let lagged = sequencer.progress.get(&member.life).map_or(0, |progress| progress.lagged);
         let is_in_time = lagged < self.timeouts.lagging_sweeps && !self.is_lost(member, sequencer);
         let is_excused = member.is_keeper && (is_expected || is_in_time);
-        let is_listed = self.volatile.as_ref().is_some_and(|it| it.contains(&member.life.member));
+        let is_volatile = self.eligibility.is_volatile(member);
+        let is_listed = is_volatile == Some(true);
         Some(Eligible {
             index: member.seat,
             place: member.place,
@@ -142,9 +153,10 @@ impl Protocol {
             is_own: member.life == self.own,
             is_lent: member.is_lent,
             is_active,
-            is_behind: self.held_by(member, sequencer) < sequencer.mark.max(self.latest.since),
+            is_behind: self.held_by(member, sequencer)
+                < sequencer.mark.max(self.replica.latest().since),
             is_volatile: profile.map_or(is_listed, |profile| !profile.is_durable),
-            is_movable: profile.is_some() || self.volatile.is_some(),
+            is_movable: profile.is_some() || is_volatile.is_some(),
             is_lost: self.is_lost(member, sequencer),
             is_excused,
             profile,
@@ -156,7 +168,7 @@ impl Protocol {
     fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<MemberIndex>> {
         let is_active = |member: &Member| self.is_active(member, sequencer);
         let Target { keepers: target, is_spread } = self.target(stay, sequencer)?;
-        let present: Vec<&Member> = self.latest.keepers().collect();
+        let present: Vec<&Member> = self.replica.latest().keepers().collect();
         let active = present.iter().filter(|keeper| is_active(keeper)).count();
         if active < majority(present.len()) {
             return None;
@@ -175,7 +187,10 @@ impl Protocol {
             .copied();
         // A machine's vote moves between its members by way of none, not of two.
         let has_vote = |machine| {
-            present.iter().filter_map(|it| self.profile(it)).any(|it| it.machine == machine)
+            present
+                .iter()
+                .filter_map(|it| self.eligibility.profile(it))
+                .any(|it| it.machine == machine)
         };
         let must_wait = |it: &Eligible| is_spread && present.len() >= 3 && has_vote(it.machine());
         let new = target.iter().find(|it| !it.is_keeper && !must_wait(it)).map(|it| it.index);
@@ -230,10 +245,16 @@ impl Protocol {
     /// Whether a failed voter may still return with its log, having neither left the group nor
     /// asked to join it anew.
     fn may_return(&self, keeper: &Member, sequencer: &Sequencer) -> bool {
-        self.may_keep(keeper.life)
+        self.eligibility.may_keep(keeper.life)
             && !sequencer.leaving.contains(&keeper.seat)
             && sequencer.joins.keys().all(|joiner| joiner.member != keeper.life.member)
-            && self.latest.members.iter().filter(|it| it.life.member == keeper.life.member).count()
+            && self
+                .replica
+                .latest()
+                .members
+                .iter()
+                .filter(|it| it.life.member == keeper.life.member)
+                .count()
                 == 1
     }
 
@@ -241,7 +262,7 @@ impl Protocol {
     /// failed.
     fn is_gone(&self, member: &Member, sequencer: &Sequencer) -> bool {
         let is_own = member.life == self.own;
-        (is_own && self.is_leaving)
+        (is_own && self.tenure.is_leaving())
             || sequencer.leaving.contains(&member.seat)
             || self.is_lost(member, sequencer)
     }
@@ -254,7 +275,7 @@ impl Protocol {
             |other: &MemberIncarnation| other.member == name && other.incarnation > incarnation;
         member.life != self.own
             && (self.is_overdue(member, sequencer)
-                || self.downs.contains(&member.sender())
+                || self.eligibility.is_down(member)
                 || sequencer.joins.keys().any(has_later))
     }
 
@@ -269,7 +290,11 @@ impl Protocol {
     #[must_use]
     pub fn confirmed(&self) -> Vec<(MemberIncarnation, Index)> {
         let Role::Sequencer(sequencer) = &self.role else { return Vec::new() };
-        self.latest.keepers().map(|keeper| (keeper.life, self.held_by(keeper, sequencer))).collect()
+        self.replica
+            .latest()
+            .keepers()
+            .map(|keeper| (keeper.life, self.held_by(keeper, sequencer)))
+            .collect()
     }
 
     fn held_by(&self, member: &Member, sequencer: &Sequencer) -> Index {
@@ -289,11 +314,11 @@ impl Protocol {
                 && !without.contains(&member.seat)
                 && !self.is_gone(member, sequencer)
         };
-        let fit: Vec<&Member> = self.latest.members.iter().filter(is_fit).collect();
+        let fit: Vec<&Member> = self.replica.latest().members.iter().filter(is_fit).collect();
         let next = sequencer.providers.checked_rem(fit.len()).and_then(|next| fit.get(next));
-        let others = self.latest.members.iter();
+        let others = self.replica.latest().members.iter();
         let mut others = others.filter(|member| !member.is_lent && !without.contains(&member.seat));
-        let own = self.latest.member(self.own).filter(|own| !own.is_lent);
+        let own = self.replica.latest().member(self.own).filter(|own| !own.is_lent);
         next.copied()
             .or(own)
             .or_else(|| others.next_back())
@@ -302,10 +327,8 @@ impl Protocol {
 
     /// Builds the first view of a new group, in which all founders are members and voters.
     pub(super) fn first_view(&self) -> Change {
-        let founders = self.founders.iter().map(|(member, (incarnation, join))| {
-            Joined::new(MemberIncarnation { member: *member, incarnation: *incarnation }, *join)
-        });
-        let joined: Vec<Joined> = founders.collect();
+        let founders = self.joining.founders();
+        let joined: Vec<Joined> = founders.map(|(life, join)| Joined::new(life, join)).collect();
         let keepers = (0..).map(MemberIndex).take(joined.len()).collect();
         Change { founds: true, joined, left: Vec::new(), keepers, provider: None }
     }
@@ -315,10 +338,10 @@ impl Protocol {
     pub(super) fn open_generation(&mut self, survivors: &[MemberIncarnation], out: &mut Outbox) {
         let is_left = |member: &&Member| survivors.contains(&member.life);
         let (stay, left): (Vec<&Member>, Vec<&Member>) =
-            self.ready.members.iter().partition(is_left);
+            self.replica.ready().members.iter().partition(is_left);
         // This member has the longest log, so it must be a keeper.
         let own = stay.iter().filter(|member| member.life == self.own);
-        let may_vote = |it: &Member| self.may_keep(it.life) && self.ranks_like_own(it);
+        let may_vote = |it: &Member| self.eligibility.may_keep(it.life) && self.ranks_like_own(it);
         let others = stay.iter().filter(|it| it.life != self.own && may_vote(it));
         let keepers = own.chain(others).map(|member| member.seat);
         let keepers: Vec<MemberIndex> = keepers.take(KEEPERS_MAX).collect();
