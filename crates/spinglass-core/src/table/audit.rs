@@ -122,7 +122,7 @@ impl Table {
             if is_false && disputes.should_report(issuer, self.round) {
                 cx.stats.false_summaries += 1;
                 let zone = String::from(self.region.ancestor(depth).as_str());
-                self.events.push(Event::FalseSummary { zone, issuer });
+                self.changes.push_event(Event::FalseSummary { zone, issuer });
             }
         }
     }
@@ -160,7 +160,7 @@ impl Table {
         let functions = self.levels.iter().take(depth + 1).flat_map(Level::functions);
         let is_unsure =
             |function| self.summaries.texts().awaits(function) || function.lapses_ms().is_some();
-        let is_own = row.member().0.starts_with(&self.own.0.to_le_bytes());
+        let is_own = row.member().0.starts_with(&self.own.key().0.to_le_bytes());
         if is_own || functions.into_iter().any(|function| is_unsure(function)) {
             return None;
         }

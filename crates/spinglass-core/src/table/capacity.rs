@@ -32,7 +32,7 @@ impl Table {
     pub(super) fn make_room_for(&mut self, row: &TableRow, held: Option<&TableRow>) -> bool {
         let (depth, lines_max) = (row.zone().depth(), self.lines_max());
         let is_live = |row: &TableRow| row.kind().is_child() && !row.is_removed();
-        let is_own = row.key() == self.own || self.zone_keys.contains(&row.key());
+        let is_own = row.key() == self.own.key() || self.zone_keys.contains(&row.key());
         if is_live(row) && !held.is_some_and(is_live) && !is_own && self.is_full_at(depth) {
             self.join.refused_round = Some(self.round);
             return false;

@@ -43,7 +43,7 @@ impl Table {
     /// Drains the rows of fleet-wide commands (directives) merged into the table since the last
     /// call.
     pub(crate) fn take_directives(&mut self) -> Vec<Arc<TableRow>> {
-        core::mem::take(&mut self.directives)
+        self.changes.take_directives()
     }
 
     /// Whether the table can store a directive of this name: it replaces an existing one, or fewer
@@ -92,7 +92,7 @@ impl Table {
         for line in ended.iter().skip(kept) {
             if round.saturating_sub(line.last_seen) > gone {
                 root.remove(line.key(), line.row.version(), round.saturating_add(gone), GONE_MAX);
-                self.revision += 1;
+                self.changes.count(1);
             }
         }
     }
@@ -115,7 +115,7 @@ impl Table {
             return;
         }
         self.cleared_ms = until_ms;
-        self.own_changed = true;
+        self.own.renew();
         let is_old =
             |line: &Line| line.row.kind() == Kind::Function && line.row.issued_ms() <= until_ms;
         let levels = self.levels.iter_mut();

@@ -7,9 +7,6 @@ use super::Table;
 use crate::wire::table::row::RowKey;
 use crate::zone::{DEPTH_MAX, ZonePath};
 
-/// Maximum number of discovered peers queued for a first contact, one per round. When full, the
-/// oldest is dropped, since it will announce itself again.
-const STRANGERS_MAX: usize = 8;
 /// Maximum number of peer addresses to remember per zone level. Each agent picks the rows that
 /// follow its own key, so that all agents together remember all addresses.
 const ACQUAINTANCES_PER_LEVEL: usize = 64;
@@ -19,26 +16,22 @@ pub const ACQUAINTANCES_MAX: usize = ACQUAINTANCES_PER_LEVEL * (DEPTH_MAX + 1);
 impl Table {
     /// The seeds that the agent started with.
     pub(crate) fn seeds_given(&self) -> &[SocketAddr] {
-        self.seeds.given()
+        self.addresses.seeds().given()
     }
 
     pub(crate) fn seeds(&self) -> Vec<SocketAddr> {
-        self.seeds.iter().collect()
+        self.addresses.seeds().iter().collect()
     }
 
     pub(crate) fn add_seed(&mut self, seed: SocketAddr) {
-        self.seeds.add(seed);
+        self.addresses.add_seed(seed);
     }
 
     /// Compares tables with the agent at this address in a later round.
     pub(crate) fn meet(&mut self, stranger: SocketAddr) {
-        if stranger == self.address || self.strangers.contains(&stranger) {
-            return;
+        if stranger != self.own.address() {
+            self.addresses.add_stranger(stranger);
         }
-        if self.strangers.len() >= STRANGERS_MAX {
-            self.strangers.pop_front();
-        }
-        self.strangers.push_back(stranger);
     }
 
     /// Whether the table covers an agent of `region`: through the agent's own row if it is in the
@@ -58,11 +51,11 @@ impl Table {
         let mut known = Vec::new();
         for level in self.levels.iter().rev() {
             let lines = level.lines();
-            let first = lines.partition_point(|line| line.key() <= self.own);
+            let first = lines.partition_point(|line| line.key() <= self.own.key());
             let (before, after) = lines.split_at(first);
             let rows = after.iter().chain(before).filter(|line| !line.row.is_removed());
             let contacts = rows.flat_map(|line| line.row.contacts()).copied();
-            let others = contacts.filter(|contact| *contact != self.address);
+            let others = contacts.filter(|contact| *contact != self.own.address());
             known.extend(others.take(ACQUAINTANCES_PER_LEVEL));
         }
         known

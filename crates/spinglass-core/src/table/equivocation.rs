@@ -18,9 +18,6 @@ use alloc::sync::Arc;
 /// later. Honest agents never publish that often; the margin of a million is for hosts whose clock
 /// stands at 1970.
 const COUNTER_AHEAD_MAX: u64 = 1 << 20;
-/// Maximum number of equivocation proofs buffered until `take_proofs` drains them. Few suffice,
-/// since a datagram carries only one or two rows.
-const PROOFS_MAX: usize = 16;
 
 /// Whether a table row that several agents may publish has a higher version counter than honest
 /// agents could have reached.
@@ -37,13 +34,14 @@ impl Table {
         let Some(held) = held.filter(|_| row.kind() == Kind::Agent) else { return };
         let halves = [&held.row, row].map(|row| Exhibit::Row(Arc::clone(row)));
         let [held, other] = halves;
-        let proof = Proof::of(held, other);
-        self.proofs.extend(proof.filter(|_| self.proofs.len() < PROOFS_MAX));
+        if let Some(proof) = Proof::of(held, other) {
+            self.changes.push_proof(proof);
+        }
     }
 
     /// Drains the equivocation proofs found since the last call.
     pub(crate) fn take_proofs(&mut self) -> Vec<Proof> {
-        core::mem::take(&mut self.proofs)
+        self.changes.take_proofs()
     }
 
     /// Returns the stored agent row with this key and version, if any, as evidence for an

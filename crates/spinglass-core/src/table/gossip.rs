@@ -8,11 +8,10 @@ use core::net::SocketAddr;
 
 use super::equivocation::counts_ahead;
 use super::level::{Level, Line, Merged};
-use super::listing::BUDGET_TIMES;
+use super::round_budget::{RoundBudget, Use};
 use super::{Table, TableCx, ZonePath};
 use crate::event::Reject;
 use crate::rng::Prng;
-use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 use crate::wire::table::gossip::{
@@ -39,56 +38,6 @@ const DRAWS: usize = 4;
 /// Random agents per level that are notified at once of a departure.
 const GOODBYES: usize = 4;
 
-/// The remaining byte budget of a table gossip round. Row-version lists (inventories) may use half,
-/// and together with the rows sent in response three quarters. So rows and fresh updates still flow
-/// if a table is too large to compare in full.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct BytesLeft {
-    all: usize,
-    comparing: usize,
-    inventories: usize,
-}
-
-/// The kind of table gossip traffic, which determines the byte budgets that it is charged to.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Use {
-    Inventory,
-    /// Table rows sent during reconciliation, because a peer lacks them.
-    Rows,
-    News,
-}
-
-impl BytesLeft {
-    pub(super) const fn of(bytes_per_round: usize) -> Self {
-        let comparing = bytes_per_round - bytes_per_round / 4;
-        Self { all: bytes_per_round, comparing, inventories: bytes_per_round / 2 }
-    }
-
-    /// Charges a report of a dropped table row to the round's byte budget, as [`take`](Self::take)
-    /// does. Returns whether it fits.
-    pub(super) fn take_report(&mut self, report: &Inventory) -> bool {
-        let mut bytes = Vec::new();
-        report.encode(&mut bytes);
-        self.take(Use::News, bytes.len() + FRAME_HEADER_BYTES)
-    }
-
-    /// Charges `bytes` to the round's gossip budgets for this kind of traffic. Returns `false`,
-    /// charging nothing, if they do not fit.
-    pub(super) fn take(&mut self, what: Use, bytes: usize) -> bool {
-        let is_comparing = what != Use::News;
-        let fits = bytes <= self.all
-            && (!is_comparing || bytes <= self.comparing)
-            && (what != Use::Inventory || bytes <= self.inventories);
-        if fits {
-            self.all -= bytes;
-            self.comparing = self.comparing.saturating_sub(if is_comparing { bytes } else { 0 });
-            let listed = if what == Use::Inventory { bytes } else { 0 };
-            self.inventories = self.inventories.saturating_sub(listed);
-        }
-        fits
-    }
-}
-
 impl Table {
     /// Notes the recent share of unanswered probes, in millionths.
     pub(crate) const fn note_loss(&mut self, lost_ppm: u32) {
@@ -100,15 +49,13 @@ impl Table {
     /// quorum.
     pub(crate) fn on_round(&mut self, lost: &[RowKey], cx: &mut TableCx<'_>) {
         self.round += 1;
-        self.bytes_left = BytesLeft::of(self.config.bytes_per_round);
-        self.listing_bytes = self.config.bytes_per_round.saturating_mul(BUDGET_TIMES);
-        self.begin_news_round();
+        self.budget.begin_round(self.config.bytes_per_round);
         self.count_sync();
         self.drop_silent(lost);
         self.drop_lapsed(cx.wall_ms);
         self.prune_directives(cx.wall_ms);
         self.issue_own(cx);
-        if !self.has_left && !self.is_suspended {
+        if self.own.is_present() {
             self.issue_zones(cx);
             self.audit(cx);
         }
@@ -126,9 +73,9 @@ impl Table {
     /// small region, or else its `observers`, which would otherwise report it as failed. Gossip
     /// informs the rest.
     pub(crate) fn leave(&mut self, observers: &[SocketAddr], cx: &mut TableCx<'_>) {
-        (self.has_left, self.own_changed) = (true, true);
+        self.own.leave();
         self.issue_own(cx);
-        let own = self.levels.last().and_then(|level| level.find(self.own));
+        let own = self.levels.last().and_then(|level| level.find(self.own.key()));
         let mut rows: Vec<_> = own.map(|line| Arc::clone(&line.row)).into_iter().collect();
         for depth in (1..self.levels.len()).rev() {
             rows.extend(self.hand_over(depth, cx));
@@ -158,8 +105,8 @@ impl Table {
     /// because dead agents must expire first, and the representatives that replace them must still
     /// know which agents to contact.
     fn drop_silent(&mut self, lost: &[RowKey]) {
-        let agents_silent = self.config.silent_rounds.saturating_mul(self.agent_refreshes);
-        let (round, own, gone) = (self.round, self.own, self.config.gone_rounds);
+        let agents_silent = self.config.silent_rounds.saturating_mul(self.own.refresh_factor());
+        let (round, own, gone) = (self.round, self.own.key(), self.config.gone_rounds);
         let heights = (1..=self.levels.len() as u32).rev();
         let mut dropped = Vec::new();
         for (level, height) in self.levels.iter_mut().zip(heights) {
@@ -206,11 +153,11 @@ impl Table {
         }
         let stranger = (1..=leaf).rev().find_map(|depth| self.choose_stranger(depth));
         partners.extend(stranger);
-        partners.extend(self.strangers.pop_front());
+        partners.extend(self.addresses.take_stranger());
         let is_rejoin = self.round.is_multiple_of(REJOIN_ROUNDS) && self.looks_for_absent();
         if partners.is_empty() && (are_zones_due || self.agents_in_all() <= 1) || is_rejoin {
-            let known = self.seeds.iter().chain(self.remembered.iter().copied());
-            let known: Vec<_> = known.filter(|address| *address != self.address).collect();
+            let known = self.addresses.seeds().iter().chain(self.addresses.lost_zones());
+            let known: Vec<_> = known.filter(|address| *address != self.own.address()).collect();
             let drawn = known.get(self.rng.index(known.len()));
             partners.extend(drawn.filter(|it| are_zones_due || self.zone_of(**it).is_none()));
         }
@@ -252,7 +199,7 @@ impl Table {
         let speakers = self.own_zone(depth).map_or(&[][..], |line| line.row.contacts());
         let stands = |speaker: &SocketAddr| {
             let mut rows = self.levels.get(depth).into_iter().flat_map(Level::children);
-            *speaker == self.address || rows.any(|line| line.row.contacts().contains(speaker))
+            *speaker == self.own.address() || rows.any(|line| line.row.contacts().contains(speaker))
         };
         speakers.iter().filter(|speaker| !stands(speaker)).copied().collect()
     }
@@ -261,7 +208,7 @@ impl Table {
     /// this agent's own row.
     pub(super) fn choose_sibling(&mut self, depth: usize) -> Option<SocketAddr> {
         let row = self.choose_line(depth)?;
-        let is_other = |contact: &&SocketAddr| **contact != self.address;
+        let is_other = |contact: &&SocketAddr| **contact != self.own.address();
         let contacts: Vec<_> = row.contacts().iter().filter(is_other).collect();
         contacts.get(self.rng.index(contacts.len())).map(|contact| **contact)
     }
@@ -269,8 +216,11 @@ impl Table {
     /// A random agent's or zone's row of the table at `depth`, other than this agent's own.
     fn choose_line(&mut self, depth: usize) -> Option<Arc<TableRow>> {
         let level = self.levels.get(depth)?;
-        let own =
-            if depth + 1 < self.levels.len() { *self.zone_keys.get(depth + 1)? } else { self.own };
+        let own = if depth + 1 < self.levels.len() {
+            *self.zone_keys.get(depth + 1)?
+        } else {
+            self.own.key()
+        };
         let is_other = |line: &&Line| {
             let row = &line.row;
             row.kind().is_child() && !row.is_removed() && line.key() != own
@@ -323,7 +273,7 @@ impl Table {
             let starts: Vec<usize> = starts.collect();
             let parts = differ.into_iter().zip(starts);
             let mut pieces = parts.flat_map(|(part, start)| Pieces::new(level, depth, part, start));
-            let all_sent = send_inventories(to, &mut pieces, &mut self.bytes_left, cx);
+            let all_sent = send_inventories(to, &mut pieces, &mut self.budget, cx);
             cx.stats.table_over_budget += u64::from(!all_sent);
         }
     }
@@ -398,7 +348,7 @@ impl Table {
     ) {
         let mut sent = Vec::new();
         for row in rows {
-            if !self.bytes_left.take(what, row.encoded().len()) {
+            if !self.budget.take(what, row.encoded().len()) {
                 cx.stats.table_over_budget += 1;
                 break;
             }
@@ -444,8 +394,8 @@ impl Table {
             return Ok(());
         }
         let row = self.verified(row, key, cx)?;
-        if key == self.own {
-            self.outlive(&row);
+        if key == self.own.key() {
+            self.own.outlive(row.version());
             return Ok(());
         }
         self.note_conflicting_row(&row);
@@ -474,16 +424,6 @@ impl Table {
         }
         Ok(row)
     }
-
-    /// Ensures that this agent's next row supersedes a received copy of its own row whose version
-    /// is at least the current one.
-    fn outlive(&mut self, row: &TableRow) {
-        let theirs = row.version();
-        if theirs.incarnation == self.version.incarnation && theirs >= self.version {
-            self.version.counter = theirs.counter;
-            self.own_changed = true;
-        }
-    }
 }
 
 /// Sends row-version lists (inventories), packing as many per datagram as fit, and stops at the
@@ -491,7 +431,7 @@ impl Table {
 fn send_inventories(
     to: SocketAddr,
     pieces: &mut dyn Iterator<Item = (Inventory, usize)>,
-    bytes_left: &mut BytesLeft,
+    bytes_left: &mut RoundBudget,
     cx: &mut TableCx<'_>,
 ) -> bool {
     let (mut batch, mut filled, mut all_sent) = (Vec::new(), 0, true);

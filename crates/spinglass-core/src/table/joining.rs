@@ -6,9 +6,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::gossip::Use;
 use super::listing::Listing;
 use super::lost_exchange::Exchanges;
+use super::round_budget::Use;
 use super::{Table, TableCx};
 use crate::interest;
 
@@ -101,7 +101,7 @@ impl Table {
 
     fn awaits_listing(&self) -> bool {
         let mut rows = self.levels.iter().flat_map(|level| level.children());
-        let is_own = |key| key == self.own || self.zone_keys.contains(&key);
+        let is_own = |key| key == self.own.key() || self.zone_keys.contains(&key);
         self.join.stage == Stage::Unlisted
             && self.join.listing.as_ref().is_some_and(|listing| {
                 listing.was_answered()
@@ -143,7 +143,7 @@ impl Table {
     }
 
     fn has_seeds(&self) -> bool {
-        self.seeds.iter().any(|seed| seed != self.address)
+        self.addresses.seeds().iter().any(|seed| seed != self.own.address())
     }
 
     /// Whether this agent has not found its region yet: it knows no other agent, or a zone of its
@@ -160,13 +160,15 @@ impl Table {
     /// change. Gossip misses some agents for a round or two, and publishers among them would not
     /// send to this agent.
     pub(super) fn announce_interest(&mut self, cx: &mut TableCx<'_>) {
-        if self.join.syncs_left > SYNC_ROUNDS / 2 || !core::mem::take(&mut self.has_new_interest) {
+        if self.join.syncs_left > SYNC_ROUNDS / 2 || !self.own.take_new_interest() {
             return;
         }
         let Some(region) = self.levels.last() else { return };
-        let Some(own) = region.find(self.own).map(|line| Arc::clone(&line.row)) else { return };
+        let Some(own) = region.find(self.own.key()).map(|line| Arc::clone(&line.row)) else {
+            return;
+        };
         let most = self.config.bytes_per_round / ANNOUNCEMENT_ONE_IN / own.encoded().len();
-        let others = region.children().filter(|line| line.key() != self.own);
+        let others = region.children().filter(|line| line.key() != self.own.key());
         let others: Vec<_> = others.filter_map(|it| it.row.contacts().first().copied()).collect();
         if others.len() <= most {
             for to in others {

@@ -13,17 +13,14 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use super::gossip::Use;
 use super::level::Line;
+use super::round_budget::Use;
 use super::{RowKey, Table, TableCx, ZonePath};
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 use crate::wire::table::listing::{Cursor, PAGE_ROWS_MAX, Page};
 
 pub(super) const PAGE_BYTES_MAX: usize = 8 << 10;
-/// The per-round byte budget for serving table downloads to joining agents, as a multiple of the
-/// gossip budget.
-pub(super) const BUDGET_TIMES: usize = 16;
 /// Maximum number of times that the retry interval for a page of the table download doubles.
 const DOUBLINGS_MAX: u32 = 3;
 /// After more than this many replies for one page, its still missing rows are assumed to be
@@ -120,11 +117,11 @@ impl Table {
         is_silent: impl Fn(RowKey) -> bool,
         cx: &mut TableCx<'_>,
     ) {
-        if self.has_left || self.listing_bytes < PAGE_BYTES_MAX {
-            cx.stats.table_over_budget += u64::from(!self.has_left);
+        if self.own.has_left() || self.budget.listing_bytes() < PAGE_BYTES_MAX {
+            cx.stats.table_over_budget += u64::from(!self.own.has_left());
             return;
         }
-        if self.own_changed && self.is_synchronized() {
+        if self.own.is_changed() && self.is_synchronized() {
             self.issue_own(cx);
         }
         let shared = self.shared_levels(region);
@@ -148,7 +145,7 @@ impl Table {
                 rows.push(row);
             }
         }
-        self.listing_bytes -= bytes;
+        self.budget.spend_on_listing(bytes);
         cx.stats.rows_sent += rows.len() as u64;
         let is_full = *region == self.region && self.agent(asker).is_none() && self.is_full();
         let page =
@@ -199,7 +196,8 @@ impl Table {
         }
         let source = listing.source.filter(|_| page.next.key != RowKey(0));
         let speakers = self.own_zone(depth).map_or(&[][..], |line| line.row.contacts());
-        let speakers: Vec<_> = speakers.iter().copied().filter(|it| *it != self.address).collect();
+        let speakers: Vec<_> =
+            speakers.iter().copied().filter(|it| *it != self.own.address()).collect();
         match source.or_else(|| speakers.get(self.rng.index(speakers.len())).copied()) {
             Some(to) => self.request_page(to, cx),
             // This agent may be the first in its zone.

@@ -93,11 +93,11 @@ impl Table {
         // Rows that the asker refuses must not fill each answer.
         let first = self.rng.index(rows.len());
         rows.rotate_left(first);
-        let mut room = PAGE_BYTES_MAX.min(self.listing_bytes);
+        let mut room = PAGE_BYTES_MAX.min(self.budget.listing_bytes());
         for row in &rows {
             let Some(left) = room.checked_sub(row.encoded().len()) else { break };
             room = left;
-            self.listing_bytes -= row.encoded().len();
+            self.budget.spend_on_listing(row.encoded().len());
             if let Ok(row) = UnverifiedRow::parse(row.encoded()) {
                 cx.stats.rows_sent += 1;
                 cx.outbox.send(to, &[Frame::LostRow(row)]);

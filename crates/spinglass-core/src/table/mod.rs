@@ -23,8 +23,10 @@
 //! not return in its old version; an agent holds only the tables of zones on its path; each agent
 //! drops silent rows by its own count of rounds, never by comparing clocks.
 
+mod address_book;
 mod audit;
 mod capacity;
+mod changes;
 mod directives;
 mod discovery;
 mod edges;
@@ -41,6 +43,7 @@ mod lost_exchange;
 mod news;
 pub mod object;
 mod objects;
+mod own_row;
 mod pacing;
 mod policies;
 mod publish;
@@ -50,10 +53,10 @@ mod region;
 mod rejoin;
 mod remote_zones;
 mod revival;
+mod round_budget;
 mod text;
 
 use alloc::boxed::Box;
-use alloc::collections::VecDeque;
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -86,23 +89,23 @@ pub(crate) use region::member;
 pub use text::NewFunction;
 
 use crate::config::TableConfig;
-use crate::event::Event;
-use crate::id::{Incarnation, MemberId};
-use crate::interest::{FEATURES_BYTES, Interest, TOPICS, with_features};
-use crate::members::discovery::Seeds;
+use crate::id::Incarnation;
+use crate::interest::{Interest, TOPICS};
 use crate::rng::Prng;
 use crate::security::crypto::Crypto;
-use crate::security::equivocation::Proof;
 use crate::security::trust::Denied;
 use crate::stats::Stats;
 use crate::table::object::{ObjectError, ObjectName};
 use crate::wire::outbox::Post;
+use address_book::AddressBook;
 use audit::Audit;
+use changes::Changes;
 use effort::Effort;
-use functions::{Summaries, attribute_bytes, name_id};
-use gossip::BytesLeft;
+use functions::Summaries;
 use joining::Join;
 use level::Level;
+use own_row::OwnRow;
+use round_budget::RoundBudget;
 
 /// The names of the reserved row attributes, which the agent maintains and users cannot set.
 pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
@@ -210,20 +213,7 @@ impl fmt::Debug for dyn RowPool {
 pub struct Table {
     config: TableConfig,
     region: ZonePath,
-    address: SocketAddr,
-    /// The address before the last change, by which zones' rows may still name this agent.
-    former_address: Option<Box<SocketAddr>>,
-    name: String,
-    /// Key of this agent's row.
-    own: RowKey,
-    version: Version,
-    /// Attributes that the user has set on this agent's row.
-    attributes: Row,
-    /// The topics to which this agent subscribes, and the fraction of each topic's messages that it
-    /// wants. `None` until known.
-    interest: Option<Interest>,
-    /// Whether this agent caps its receive rate.
-    is_capped: bool,
+    own: OwnRow,
     /// The tables of the zones that enclose this agent, from the root down to its region.
     levels: Vec<Level>,
     /// The row key of each enclosing zone in its parent's table, root first. The root's entry is
@@ -237,61 +227,17 @@ pub struct Table {
     /// The number of table gossip rounds that this agent has run. Rounds missed while it was paused
     /// do not count, so that peers do not appear unresponsive.
     round: u32,
-    /// Whether this agent's row is out of date and must be issued.
-    own_changed: bool,
-    /// The multiplier for the refresh interval and expiry timeout of agents' rows. It exceeds 1 if
-    /// a failure detector tracks liveness.
-    agent_refreshes: u32,
-    /// Offset of this agent's refresh, so that agents don't all refresh in the same round.
-    refresh_phase: u32,
-    has_left: bool,
-    /// Whether the region removed this agent in its current incarnation.
-    is_suspended: bool,
-    /// Whether the optimization that speeds up an agent's return to its region (fast rejoin) is
-    /// enabled.
-    rejoins_fast: bool,
-    is_subscriber: bool,
-    has_history: bool,
+    rejoin: rejoin::Rejoin,
     join: Join,
-    /// This round's remaining byte budget for serving table downloads to joining agents.
-    listing_bytes: usize,
-    /// Departed agents whose final table rows have since been dropped.
-    departed: Vec<(MemberId, Incarnation)>,
-    /// Whether the region has yet to be sent this agent's changed subscriptions.
-    has_new_interest: bool,
-    /// Whether some changed rows have not yet been forwarded to peers.
-    has_news: bool,
-    /// How many more times changed rows may be pushed to peers before the next gossip round.
-    news_left: u32,
-    /// Bytes of rows and inventories that may still be sent in this round.
-    bytes_left: BytesLeft,
+    budget: RoundBudget,
     effort: Effort,
     pacing: pacing::Pacing,
-    seeds: Seeds,
-    /// Addresses of discovered agents that are not in the table yet, each queued for one gossip
-    /// exchange.
-    strangers: VecDeque<SocketAddr>,
-    /// Addresses of representatives whose zones fell silent; used like seeds.
-    remembered: Vec<SocketAddr>,
-    /// Addresses of agents that the region lost, with the round of the loss, oldest first. Each
-    /// remaining agent tries one of them now and then.
-    absent: Vec<(SocketAddr, u32)>,
+    addresses: AddressBook,
     /// The last rows of the zones that fell silent, and their removals, oldest first.
     lost: Vec<lost::Lost>,
-    /// Counts changes of the rows held.
-    revision: u64,
-    /// A counter that rises whenever the known agents, their addresses or their subscriptions
-    /// change.
-    peers_revision: u64,
-    /// Agents of the region that came or went: at most one departure and one arrival per merged
-    /// row.
-    events: Vec<Event>,
-    /// Directives that were merged but not carried out yet: at most one per merged row.
-    directives: Vec<Arc<TableRow>>,
+    changes: Changes,
     /// A directive has cleared the rows signed up to this time, in milliseconds since 1970.
     cleared_ms: u64,
-    /// Proofs that an agent signed conflicting rows, buffered until `take_proofs` drains them.
-    proofs: Vec<Proof>,
     pool: Option<Box<dyn RowPool>>,
     rng: Prng,
 }
@@ -326,7 +272,7 @@ impl Table {
         mut rng: Prng,
         crypto: &mut dyn Crypto,
     ) -> Self {
-        let Own { key, incarnation, name, region, address, is_capped } = own;
+        let region = own.region.clone();
         let refresh = u64::from(config.refresh_rounds) * u64::from(agent_refreshes);
         let refresh_phase = rng.below(refresh) as u32;
         let depth = region.depth();
@@ -338,50 +284,24 @@ impl Table {
         };
         let zone_keys = (0..=depth).map(&mut zone_key).collect();
         Self {
-            bytes_left: BytesLeft::of(config.bytes_per_round),
-            listing_bytes: config.bytes_per_round.saturating_mul(listing::BUDGET_TIMES),
+            budget: RoundBudget::new(config.bytes_per_round),
             effort: Effort::new(),
             pacing: pacing::Pacing::NEW,
             summaries: Summaries::default(),
             config,
             region,
-            address,
-            former_address: None,
-            name,
-            own: key,
-            version: Version { incarnation, counter: 0 },
-            attributes: Row::empty(),
-            interest: None,
-            is_capped,
+            own: OwnRow::new(own, agent_refreshes, refresh_phase),
             duties: alloc::vec![Duty::default(); levels.len()],
             audits: levels.iter().map(|_| Audit::default()).collect(),
             levels,
             zone_keys,
             round: 0,
-            own_changed: true,
-            agent_refreshes,
-            refresh_phase,
-            has_left: false,
-            is_suspended: false,
-            rejoins_fast: false,
-            is_subscriber: false,
-            has_history: false,
+            rejoin: rejoin::Rejoin::default(),
             join: Join::default(),
-            departed: Vec::new(),
-            has_new_interest: false,
-            has_news: false,
-            news_left: 0,
-            seeds: Seeds::new(seeds),
-            strangers: VecDeque::new(),
-            remembered: Vec::new(),
-            absent: Vec::new(),
+            addresses: AddressBook::new(seeds),
             lost: Vec::new(),
-            revision: 0,
-            peers_revision: 1,
-            events: Vec::new(),
-            directives: Vec::new(),
+            changes: Changes::new(),
             cleared_ms: 0,
-            proofs: Vec::new(),
             pool: None,
             rng,
         }
@@ -394,39 +314,17 @@ impl Table {
     /// # Errors
     /// The agent sets the attribute itself, or the row has no room for it.
     pub(crate) fn set(&mut self, attributes: &[(Name, Value)]) -> Result<(), SetError> {
-        if let Some((name, _)) = attributes.iter().find(|(name, _)| is_reserved(name.as_str())) {
-            return Err(SetError::Reserved(name.clone()));
-        }
-        let mut builder = RowBuilder::default();
-        for (name, value) in self.attributes.iter() {
-            builder.set(name.clone(), value.clone());
-        }
-        for (name, value) in attributes {
-            builder.set(name.clone(), value.clone());
-        }
-        let attributes = builder.build();
-        let got = self.own_attributes_but_topics(&attributes).encoded_bytes();
-        if got > ATTRIBUTE_BYTES_MAX {
-            return Err(SetError::TooLarge { limit: ATTRIBUTE_BYTES_MAX, got });
-        }
-        self.own_changed |= attributes != self.attributes;
-        self.attributes = attributes;
-        Ok(())
+        self.own.set(attributes)
     }
 
     /// Publishes in this agent's row the topics to which it subscribes, and the fraction of each
     /// topic's messages that it wants.
     pub(crate) fn set_interest(&mut self, interest: Interest) {
-        if self.interest.as_ref() != Some(&interest) {
-            // An agent that has announced no subscriptions yet is sent everything.
-            self.has_new_interest |= self.interest.is_some() || !self.is_synchronized();
-            (self.interest, self.own_changed) = (Some(interest), true);
-        }
+        self.own.set_interest(interest, self.is_synchronized());
     }
 
     pub(crate) const fn announce_history(&mut self) {
-        self.has_history = true;
-        self.own_changed |= self.interest.is_some();
+        self.own.announce_history();
     }
 
     /// Installs or replaces a summary function in a zone that encloses this agent. `object` holds
@@ -482,7 +380,7 @@ impl Table {
             self.merge(row);
         }
         self.forget_news();
-        self.events = Vec::new();
+        self.changes.take_events();
         self.join.exchanges = lost_exchange::Exchanges::SETTLED;
     }
 
@@ -511,13 +409,13 @@ impl Table {
     /// The attributes that this agent's row will have when it is issued next.
     #[must_use]
     pub fn own_next(&self) -> Row {
-        self.own_attributes(&self.attributes)
+        self.own.attributes()
     }
 
     /// The agent's own row, once it has been issued.
     #[must_use]
     pub fn own_row(&self) -> Option<&Arc<TableRow>> {
-        self.levels.last()?.find(self.own).map(|line| &line.row)
+        self.levels.last()?.find(self.own.key()).map(|line| &line.row)
     }
 
     /// Every row held, removed ones included.
@@ -538,7 +436,7 @@ impl Table {
     #[must_use]
     pub(crate) fn age(&self, row: &TableRow) -> Option<u32> {
         let level = self.levels.get(self.depth_of(row.zone()).ok()?)?;
-        if row.key() == self.own {
+        if row.key() == self.own.key() {
             return Some(0);
         }
         Some(self.round.saturating_sub(level.find(row.key())?.last_seen))
@@ -563,7 +461,7 @@ impl Table {
     /// A number that rises with every change of the table.
     #[must_use]
     pub const fn revision(&self) -> u64 {
-        self.revision
+        self.changes.revision()
     }
 
     /// Returns the number of table gossip rounds that this agent has run.
@@ -596,41 +494,5 @@ impl Table {
     fn depth_of(&self, zone: &ZonePath) -> Result<usize, SetError> {
         let on_path = self.region.is_within(zone);
         if on_path { Ok(zone.depth()) } else { Err(SetError::NotOnPath(zone.clone())) }
-    }
-
-    /// All attributes of this agent's row.
-    fn own_attributes(&self, set: &Row) -> Row {
-        let row = self.own_attributes_but_topics(set);
-        let topics = Name::new(TOPICS).expect("the name is valid");
-        let taken = row.encoded_bytes() + attribute_bytes(&topics, 0);
-        let capacity = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
-        // Without this attribute, others assume that the agent subscribes to every topic.
-        let list_capacity = capacity.saturating_sub(FEATURES_BYTES);
-        let Some(encoded) = self.interest.clone().and_then(|it| it.encode(list_capacity)) else {
-            return row;
-        };
-        let mut builder = RowBuilder::default();
-        for (name, value) in row.iter() {
-            builder.set(name.clone(), value.clone());
-        }
-        builder.set(topics, with_features(encoded, self.has_history, capacity));
-        builder.build()
-    }
-
-    fn own_attributes_but_topics(&self, set: &Row) -> Row {
-        let mut builder = RowBuilder::default();
-        for (name, value) in set.iter() {
-            builder.set(name.clone(), value.clone());
-        }
-        let reserved = |name| Name::new(name).expect("the name is valid");
-        builder.set(name_id(), Value::text(&self.name));
-        let address = Value::text(&alloc::format!("{}", self.address));
-        builder.set(reserved("contacts"), Value::list([address]));
-        builder.set(reserved("nmembers"), Value::Int(1));
-        builder.set(reserved("depth"), Value::Int(0));
-        if self.is_capped {
-            builder.set(reserved(CAPPED), Value::Int(1));
-        }
-        builder.build()
     }
 }

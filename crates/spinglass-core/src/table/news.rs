@@ -5,7 +5,7 @@
 //! 100 within a fraction of a round, at three times a row's bytes per agent. Comparing tables
 //! brings the row to the rest, so loss costs rounds only at the agents that it affects.
 //!
-//! Invariants: each agent passes each row on once; at most [`NEWS_PER_ROUND`] times per round, at
+//! Invariants: each agent passes each row on once; at most `NEWS_PER_ROUND` times per round, at
 //! most [`NEWS_BYTES_MAX`] bytes at once, all within the round's budget of bytes. A row refreshed
 //! without a change is not news.
 
@@ -13,8 +13,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cmp::Reverse;
 
-use super::gossip::Use;
 use super::level::Level;
+use super::round_budget::Use;
 use super::{Table, TableCx};
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::table::gossip::LINE_BYTES_MIN;
@@ -25,9 +25,6 @@ use crate::wire::table::row::TableRow;
 /// rounds with two, and in 1.6 rounds with three, for equal traffic, since reconciliation then
 /// sends fewer rows.
 const NEWS_FANOUT: usize = 3;
-/// Maximum number of immediate pushes of changed rows between two gossip rounds. It bounds the load
-/// caused by an agent whose row changes constantly.
-const NEWS_PER_ROUND: u32 = 4;
 /// Maximum bytes of changed rows in one immediate push, chosen to fit the smallest datagram size.
 const NEWS_BYTES_MAX: usize = 1000;
 /// A changed row waits for the gossip interval divided by this number before it is pushed, so that
@@ -38,21 +35,17 @@ impl Table {
     /// Whether changed rows are waiting to be pushed to peers, and another push is allowed in this
     /// round.
     pub(crate) const fn has_news(&self) -> bool {
-        (self.has_news || self.own_changed) && self.news_left > 0
-    }
-
-    pub(super) const fn begin_news_round(&mut self) {
-        self.news_left = NEWS_PER_ROUND;
+        (self.changes.has_news() || self.own.is_changed()) && self.budget.may_push()
     }
 
     /// Pushes recently changed rows to peers, together with the zone summaries recomputed from
     /// them.
     pub(crate) fn on_news(&mut self, cx: &mut TableCx<'_>) {
-        self.news_left = self.news_left.saturating_sub(1);
-        if self.own_changed {
+        self.budget.on_push();
+        if self.own.is_changed() {
             self.issue_own(cx);
         }
-        if !self.has_left && !self.is_suspended {
+        if self.own.is_present() {
             self.issue_zones_at_once(cx);
         }
         self.pass_on(cx);
@@ -61,7 +54,7 @@ impl Table {
     /// Pushes the most recently changed rows to a few random peers. Rows that do not fit are left
     /// to periodic gossip.
     pub(super) fn pass_on(&mut self, cx: &mut TableCx<'_>) {
-        self.has_news = false;
+        self.changes.on_passed_on();
         self.announce_interest(cx);
         let mut lines: Vec<_> = self.levels.iter_mut().flat_map(Level::take_news).collect();
         if lines.iter().any(|(_, row)| *row.zone() != self.region) {
@@ -115,7 +108,8 @@ impl Table {
 
     /// Marks all changed rows as already forwarded, so that none is pushed to peers.
     pub(super) fn forget_news(&mut self) {
-        (self.has_news, self.has_new_interest) = (false, false);
+        self.changes.on_passed_on();
+        self.own.take_new_interest();
         for level in &mut self.levels {
             for _ in level.take_news() {}
         }

@@ -35,14 +35,14 @@ impl Table {
         from: impl Iterator<Item = &'a SocketAddr>,
         rng: &mut Prng,
     ) -> Option<SocketAddr> {
-        let others: Vec<_> = from.filter(|address| **address != self.address).collect();
+        let others: Vec<_> = from.filter(|address| **address != self.own.address()).collect();
         others.get(rng.index(others.len())).map(|address| **address)
     }
 
     /// Returns the objects that must not be evicted: those that this agent's row, a summary
     /// function or a directive refers to.
     pub(crate) fn objects_in_use(&self) -> BTreeSet<ObjectName> {
-        let own = self.attributes.iter().flat_map(|(_, value)| named_by(value));
+        let own = self.own.user_attributes().iter().flat_map(|(_, value)| named_by(value));
         let functions = self.function_rows().filter_map(|row| row.object());
         let before = self.summaries.texts().objects_before();
         let directives = self.directive_objects().map(|(_, object)| object);
@@ -63,7 +63,7 @@ impl Table {
             let sql = core::str::from_utf8(bytes).ok();
             let function = sql.and_then(|sql| Function::parse(sql).ok());
             self.summaries.texts_mut().learn(name, function);
-            self.revision += 1;
+            self.changes.count(1);
         }
     }
 
@@ -74,7 +74,7 @@ impl Table {
             let lapsed = level.functions().filter(|row| row.has_lapsed(wall_ms));
             let lapsed: Vec<(RowKey, Version)> =
                 lapsed.map(|row| (row.key(), row.version())).collect();
-            self.revision += lapsed.len() as u64;
+            self.changes.count(lapsed.len());
             for (key, last) in lapsed {
                 level.remove(key, last, forget, GONE_MAX);
             }

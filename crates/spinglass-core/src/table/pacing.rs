@@ -34,8 +34,8 @@ impl Table {
     /// has that flag.
     pub(crate) fn is_outdated(&self, row: &TableRow) -> bool {
         let attributes = row.attributes();
-        self.has_history
-            && row.key() != self.own
+        self.own.has_history()
+            && row.key() != self.own.key()
             && interest::lacks_history(attributes)
             && attributes.encoded_bytes() + interest::FEATURES_BYTES <= ATTRIBUTE_BYTES_MAX
     }
@@ -66,8 +66,8 @@ impl Table {
 
     /// Advances the timer, and returns whether other zones are contacted in this round.
     pub(super) fn are_zones_due(&mut self) -> bool {
-        self.pacing.may_be_quiet = self.has_history
-            && !self.is_suspended
+        self.pacing.may_be_quiet = self.own.has_history()
+            && !self.own.is_suspended()
             && !self.is_joining()
             && self.all_read_histories();
         let overdue = self.round.saturating_sub(self.config.silent_rounds / 4 * 3);

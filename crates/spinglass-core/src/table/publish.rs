@@ -48,20 +48,16 @@ enum Due {
 impl Table {
     /// Issues this agent's row if it has changed or is due for refreshing.
     pub(super) fn issue_own(&mut self, cx: &mut TableCx<'_>) {
-        let refresh = self.config.refresh_rounds.saturating_mul(self.agent_refreshes);
-        let is_due = self.round.saturating_add(self.refresh_phase).is_multiple_of(refresh);
-        if self.is_suspended || !self.own_changed && !is_due {
+        let Some(version) = self.own.next_version(self.round, self.config.refresh_rounds) else {
             return;
-        }
-        self.own_changed = false;
-        self.version.counter = self.version.counter.saturating_add(1);
+        };
         let draft = Draft {
             kind: Kind::Agent,
             zone: self.region.clone(),
-            version: self.version,
+            version,
             issued_ms: self.issue_ms(cx),
-            is_removed: self.has_left,
-            attributes: self.own_attributes(&self.attributes),
+            is_removed: self.own.has_left(),
+            attributes: self.own.attributes(),
         };
         self.issue(draft, cx);
     }
@@ -69,34 +65,31 @@ impl Table {
     /// Schedules this agent's row for republishing, since members that have dropped it accept only
     /// a higher version.
     pub(crate) const fn renew_own(&mut self) {
-        self.own_changed = true;
+        self.own.renew();
     }
 
     /// Changes this agent's address. Its row says so as soon as it is issued, and so do those of
     /// the zones that it represents.
     pub(crate) fn set_address(&mut self, address: SocketAddr) {
-        self.former_address = Some(self.address.into());
-        (self.address, self.own_changed) = (address, true);
+        self.own.set_address(address);
     }
 
     /// Returns the incarnation number of this agent's table row, which is at least that of its
     /// member record.
     pub(crate) const fn incarnation(&self) -> Incarnation {
-        self.version.incarnation
+        self.own.incarnation()
     }
 
     /// Resumes membership with a higher incarnation number: `incarnation`, or the current one plus
     /// 1 if that is greater.
     pub(crate) fn live_on(&mut self, incarnation: Incarnation) {
-        let next = Incarnation(self.version.incarnation.0.saturating_add(1));
-        self.version = Version { incarnation: next.max(incarnation), counter: 0 };
-        (self.is_suspended, self.own_changed) = (false, true);
+        self.own.reincarnate(incarnation);
     }
 
     /// After a clock correction, republishes the rows that this agent timestamped so far in the
     /// future that peers reject them.
     pub(crate) fn date_anew(&mut self, cx: &mut TableCx<'_>) {
-        self.own_changed = true;
+        self.own.renew();
         let latest = cx.wall_ms.saturating_add(SKEW_MAX_MS);
         if self.cleared_ms > latest {
             self.cleared_ms = cx.wall_ms;
@@ -151,7 +144,7 @@ impl Table {
         }
         // The functions must not elect silent agents for an abandoned row. If a failure detector
         // removes those, every row counts: live agents refresh theirs seldom.
-        let is_informed = self.agent_refreshes > 1 && depth + 1 == self.levels.len();
+        let is_informed = self.own.refresh_factor() > 1 && depth + 1 == self.levels.len();
         let since = if is_orphan && !is_informed { self.round.saturating_sub(stale) } else { 0 };
         // A row whose date makes others refuse it is issued anew, like one that a directive has
         // cleared.
@@ -254,7 +247,7 @@ impl Table {
     /// Returns this agent's index in a zone's list of representatives, if it is one of them.
     pub(super) fn rank(&self, contacts: &[SocketAddr]) -> Option<usize> {
         let position = |address| contacts.iter().position(|contact| *contact == address);
-        position(self.address).or_else(|| position(**self.former_address.as_ref()?))
+        position(self.own.address()).or_else(|| position(self.own.former_address()?))
     }
 
     /// Publishes a summary function's table row, or a tombstone for it if `function` is `None`.
@@ -325,13 +318,13 @@ impl Table {
     /// Returns this agent's rank among the agents or zone representatives in the table at `depth`,
     /// ordered by row name. The rank staggers the installation of default functions.
     fn turn_to_offer(&self, depth: usize) -> Option<u32> {
-        if self.has_left || self.is_suspended {
+        if !self.own.is_present() {
             return None;
         }
         let mut rows: Vec<_> = self.levels.get(depth)?.children().map(|line| &line.row).collect();
         rows.sort_by_key(|row| (row.name(), row.key()));
         let mut speakers = rows.iter().flat_map(|row| row.contacts());
-        u32::try_from(speakers.position(|speaker| *speaker == self.address)?).ok()
+        u32::try_from(speakers.position(|speaker| *speaker == self.own.address())?).ok()
     }
 
     /// Publishes the table row of a summary function or directive, or a tombstone for it if
@@ -405,12 +398,8 @@ impl Table {
         let Some(level) = self.levels.get_mut(depth) else { return Merged::Old };
         let merged = level.merge(row, self.round, lines_max);
         if matches!(merged, Merged::Added | Merged::Replaced) {
-            self.revision += 1;
-            self.has_news = true;
+            self.changes.on_merged(row);
             self.note_change(held.as_deref(), Some(row));
-            if row.kind() == Kind::Order {
-                self.directives.push(Arc::clone(row));
-            }
         }
         if let (Merged::Replaced, Kind::Function, Some(held)) = (merged, row.kind(), held) {
             self.summaries.texts_mut().on_replaced(held, row);

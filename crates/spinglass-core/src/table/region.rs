@@ -16,12 +16,6 @@ use crate::interest::pattern::Matching;
 use crate::interest::share::Rating;
 use crate::wire::table::row::{Kind, RowKey, TableRow, Version};
 
-/// Maximum number of addresses remembered for the representatives of zones whose rows were dropped
-/// from the membership table.
-const REMEMBERED_MAX: usize = 64;
-/// Maximum number of addresses remembered for agents that were dropped from the region, and may be
-/// dead or only unreachable. The most recent are kept.
-const ABSENT_MAX: usize = 16;
 /// The average number of attempts per [`REJOIN_ROUNDS`], across a whole region, to contact
 /// unreachable agents. A few suffice to heal a partition. In a large region with many dead agents,
 /// more would cause more traffic than the failure detector.
@@ -33,13 +27,13 @@ const ABSENT_ROUNDS: u32 = 60;
 impl Table {
     /// This agent's key and address.
     pub(crate) const fn own(&self) -> (RowKey, SocketAddr) {
-        (self.own, self.address)
+        (self.own.key(), self.own.address())
     }
 
     /// Returns a counter that rises when the region's agents, the known zones' representatives, or
     /// the subscriptions of either change.
     pub(crate) const fn peers_revision(&self) -> u64 {
-        self.peers_revision
+        self.changes.peers_revision()
     }
 
     /// For each ancestor of the region, root first, yields its child zones' rows in key order, and
@@ -55,7 +49,7 @@ impl Table {
     /// the member counts in other zones' summaries.
     #[must_use]
     pub(crate) fn agents_in_all(&self) -> usize {
-        let near = 1 + self.agents().filter(|row| row.key() != self.own).count();
+        let near = 1 + self.agents().filter(|row| row.key() != self.own.key()).count();
         let beside = |(level, own): (&Level, &RowKey)| -> usize {
             let others = level.children().filter(|line| line.key() != *own);
             others.map(|line| line.row.members()).fold(0, usize::saturating_add)
@@ -67,7 +61,7 @@ impl Table {
     /// See [`crate::internal::subscribers`]. No pattern matches an internal topic.
     pub(crate) fn subscribers(&self, topic: TopicId) -> (Vec<MemberId>, usize) {
         let subscribes = |row: &&Arc<TableRow>| row.lists(topic);
-        let near = self.agents().filter(|row| row.key() != self.own).filter(subscribes);
+        let near = self.agents().filter(|row| row.key() != self.own.key()).filter(subscribes);
         let far = (0..self.levels.len()).flat_map(|depth| self.child_zones(depth));
         let far = far.filter(subscribes).map(|row| row.members()).fold(0, usize::saturating_add);
         (near.map(|row| row.member()).collect(), far)
@@ -90,7 +84,7 @@ impl Table {
     /// Drains the membership events about this region's agents that have accumulated since the last
     /// call.
     pub(crate) fn take_events(&mut self) -> Vec<Event> {
-        core::mem::take(&mut self.events)
+        self.changes.take_events()
     }
 
     /// Emits member up and down events for a changed table row, and updates `peers_revision`.
@@ -101,8 +95,10 @@ impl Table {
         let (before, after) = (before.filter(is_there), after.filter(is_there));
         let taken = |row: &TableRow| interest::said(row.attributes()).cloned();
         let takes_other = before.map(taken) != after.map(taken);
-        if after.or(before).is_none_or(|row| row.key() == self.own) {
-            self.peers_revision += u64::from(takes_other);
+        if after.or(before).is_none_or(|row| row.key() == self.own.key()) {
+            if takes_other {
+                self.changes.on_peers_changed();
+            }
             return;
         }
         let incarnation = |row: &TableRow| (row.version().incarnation, row.issuer().0);
@@ -110,7 +106,7 @@ impl Table {
         let where_ =
             |row: &TableRow| (Vec::from(row.contacts()), row.attributes().get(super::VIA).cloned());
         if takes_other || before.map(where_) != after.map(where_) {
-            self.peers_revision += 1;
+            self.changes.on_peers_changed();
         }
         if is_same_incarnation || after.or(before).is_none_or(|row| row.kind() != Kind::Agent) {
             return;
@@ -118,9 +114,11 @@ impl Table {
         if let Some(row) = before {
             let reason = if after.is_some() { DownReason::Restarted } else { reason };
             let (id, incarnation) = (row.member(), row.version().incarnation);
-            self.events.push(Event::MemberDown { id, incarnation, reason });
+            self.changes.push_event(Event::MemberDown { id, incarnation, reason });
         }
-        self.events.extend(after.and_then(member).map(Event::MemberUp));
+        if let Some(member) = after.and_then(member) {
+            self.changes.push_event(Event::MemberUp(member));
+        }
     }
 
     /// Iterates over the table rows of this region's agents, in ascending key order.
@@ -155,37 +153,32 @@ impl Table {
     /// Stops publishing this agent's table rows, because the region has removed its current
     /// incarnation from the membership.
     pub(crate) const fn suspend(&mut self) {
-        self.is_suspended = true;
+        self.own.suspend();
     }
 
     /// Whether the region has removed this agent, which has not returned yet.
     pub(crate) const fn is_suspended(&self) -> bool {
-        self.is_suspended
+        self.own.is_suspended()
     }
 
     /// Increments this agent's incarnation number and resumes publishing its table row, after the
     /// region has removed the previous incarnation.
-    pub(crate) const fn begin_new_incarnation(&mut self) {
-        let incarnation = Incarnation(self.version.incarnation.0.saturating_add(1));
-        self.version = Version { incarnation, counter: 0 };
-        (self.is_suspended, self.own_changed) = (false, true);
+    pub(crate) fn begin_new_incarnation(&mut self) {
+        self.own.reincarnate(self.own.incarnation());
     }
 
     /// Advances the table's revision for dropped rows, and records the resulting member departures.
     pub(super) fn note_gone(&mut self, dropped: &[Line]) {
-        self.revision += dropped.len() as u64;
         for line in dropped {
+            self.changes.on_dropped(&line.row);
             self.note_change(Some(&line.row), None);
         }
-        let rows = dropped.iter().map(|line| &line.row);
-        let left = rows.filter(|row| row.kind() == Kind::Agent && row.is_removed());
-        self.departed.extend(left.map(|row| (row.member(), row.version().incarnation)));
     }
 
     /// Drains the list of departed agents whose tombstone rows have now been dropped from the
     /// table.
     pub(crate) fn take_departed(&mut self) -> Vec<(MemberId, Incarnation)> {
-        core::mem::take(&mut self.departed)
+        self.changes.take_departed()
     }
 
     /// Remembers the addresses in a dropped table row, since their agents may only be unreachable,
@@ -193,16 +186,8 @@ impl Table {
     pub(super) fn remember(&mut self, row: &TableRow) {
         let contacts = row.contacts();
         match row.kind() {
-            Kind::Zone => {
-                self.remembered.retain(|address| !contacts.contains(address));
-                self.remembered.extend(contacts);
-                self.remembered.drain(..self.remembered.len().saturating_sub(REMEMBERED_MAX));
-            }
-            Kind::Agent if !row.is_removed() => {
-                self.absent.retain(|(address, _)| !contacts.contains(address));
-                self.absent.extend(contacts.iter().map(|address| (*address, self.round)));
-                self.absent.drain(..self.absent.len().saturating_sub(ABSENT_MAX));
-            }
+            Kind::Zone => self.addresses.on_zone_lost(contacts),
+            Kind::Agent if !row.is_removed() => self.addresses.on_agent_lost(contacts, self.round),
             Kind::Agent | Kind::Function | Kind::Order => (),
         }
     }
@@ -210,7 +195,7 @@ impl Table {
     /// Whether all of a zone's representatives (`speakers`) are among the region's lost agents.
     /// `false` if there are none.
     pub(super) fn has_lost(&self, speakers: &[SocketAddr]) -> bool {
-        let is_lost = |speaker| self.absent.iter().any(|(address, _)| address == speaker);
+        let is_lost = |speaker: &SocketAddr| self.addresses.lost_agents().any(|it| it == *speaker);
         !speakers.is_empty() && speakers.iter().all(is_lost)
     }
 
@@ -218,7 +203,9 @@ impl Table {
     /// splits a region, no zone disappears, so these addresses are each side's only link to the
     /// other.
     pub(super) fn choose_absent(&mut self) -> Option<SocketAddr> {
-        if !self.round.is_multiple_of(REJOIN_ROUNDS) || self.absent.is_empty() {
+        if !self.round.is_multiple_of(REJOIN_ROUNDS)
+            || self.addresses.lost_agents().next().is_none()
+        {
             return None;
         }
         let here = self.levels.last().map_or(0, |level| level.lines().len());
@@ -227,10 +214,8 @@ impl Table {
         }
         let rows = self.levels.last().into_iter().flat_map(Level::children);
         let back: BTreeSet<_> = rows.flat_map(|line| line.row.contacts()).collect();
-        self.absent.retain(|(address, _)| !back.contains(address));
-        let until = self.round.saturating_sub(ABSENT_ROUNDS);
-        let long = self.absent.partition_point(|(_, lost)| *lost <= until);
-        self.absent.get(self.rng.index(long)).filter(|_| long > 0).map(|(address, _)| *address)
+        self.addresses.forget_lost_agents(|address| back.contains(address));
+        self.addresses.draw_lost_agent(self.round.saturating_sub(ABSENT_ROUNDS), &mut self.rng)
     }
 }
 

@@ -13,18 +13,25 @@ use crate::wire::frame::types::Frame;
 /// tried per round.
 const RECENT: usize = 2;
 
+/// The reasons for which an agent rejoins fast.
+#[derive(Debug, Default)]
+pub(super) struct Rejoin {
+    is_fast: bool,
+    is_subscriber: bool,
+}
+
 impl Table {
     pub(crate) const fn set_fast_rejoin(&mut self, is_on: bool) {
-        self.rejoins_fast = is_on;
+        self.rejoin.is_fast = is_on;
     }
 
     /// A member that reads histories always rejoins fast: no penalty delays its messages.
     pub(crate) const fn set_subscriber(&mut self, is_subscriber: bool) {
-        self.is_subscriber = is_subscriber;
+        self.rejoin.is_subscriber = is_subscriber;
     }
 
     pub(crate) const fn rejoins_fast(&self) -> bool {
-        self.rejoins_fast || self.is_subscriber
+        self.rejoin.is_fast || self.rejoin.is_subscriber
     }
 
     /// With fast rejoin, picks known addresses that are missing from the membership table as gossip
@@ -35,12 +42,13 @@ impl Table {
         }
         let rows = self.levels.iter().flat_map(Level::children);
         let present: BTreeSet<_> = rows.flat_map(|line| line.row.contacts()).collect();
-        let is_missing = |it: &SocketAddr| *it != self.address && !present.contains(it);
-        let mut agents = self.absent.iter().rev().map(|(address, _)| *address).filter(is_missing);
-        let mut zones = self.remembered.iter().rev().copied().filter(is_missing);
+        let is_missing = |it: &SocketAddr| *it != self.own.address() && !present.contains(it);
+        let mut agents = self.addresses.lost_agents().rev().filter(is_missing);
+        let mut zones = self.addresses.lost_zones().rev().filter(is_missing);
         let mut chosen: Vec<_> =
             agents.by_ref().take(RECENT).chain(zones.by_ref().take(RECENT)).collect();
-        let seeds = self.seeds.iter().filter(is_missing).filter(|seed| !chosen.contains(seed));
+        let seeds =
+            self.addresses.seeds().iter().filter(is_missing).filter(|seed| !chosen.contains(seed));
         // A seed in another zone looks missing for good, unless it is a representative.
         let seeds = seeds.filter(|_| tries_seeds);
         let others: Vec<_> = agents.chain(zones).chain(seeds).collect();
@@ -65,7 +73,7 @@ impl Table {
         if is_refused && level.find(agent).is_none() {
             let empty =
                 Inventory { depth: theirs.depth, from: agent, to: agent, lines: Vec::new() };
-            if self.bytes_left.take_report(&empty) {
+            if self.budget.take_report(&empty) {
                 cx.outbox.ask(address, &[Frame::Inventory(empty)]);
             }
         }
@@ -77,11 +85,11 @@ impl Table {
     pub(super) fn reissue_if_missing(&mut self, theirs: &Inventory, cx: &mut TableCx<'_>) {
         if self.rejoins_fast()
             && usize::from(theirs.depth) + 1 == self.levels.len()
-            && (theirs.from..=theirs.to).contains(&self.own)
-            && theirs.lines.iter().all(|line| line.key != self.own)
-            && self.silent_rounds(self.own) != Some(0)
+            && (theirs.from..=theirs.to).contains(&self.own.key())
+            && theirs.lines.iter().all(|line| line.key != self.own.key())
+            && self.silent_rounds(self.own.key()) != Some(0)
         {
-            self.own_changed = true;
+            self.own.renew();
             self.issue_own(cx);
         }
     }

@@ -95,7 +95,7 @@ impl Table {
             return None;
         }
         let is_other =
-            |line: &&Line| line.key() != self.own && !self.zone_keys.contains(&line.key());
+            |line: &&Line| line.key() != self.own.key() && !self.zone_keys.contains(&line.key());
         let mut others = self.levels.iter().flat_map(Level::children).filter(is_other);
         others.next().map(Line::key)
     }

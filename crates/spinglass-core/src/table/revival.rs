@@ -73,7 +73,7 @@ impl Table {
         let Some((version, depth)) = dropped.zip(u8::try_from(depth).ok()) else { return false };
         let lines = alloc::vec![InventoryLine { key, version, hash: 0 }];
         let report = Inventory { depth, from: key, to: key, lines };
-        if self.bytes_left.take_report(&report) {
+        if self.budget.take_report(&report) {
             cx.outbox.send(to, &[Frame::Inventory(report)]);
         }
         true
@@ -90,7 +90,7 @@ impl Table {
         }
         // The report is not signed, so it must not push the counter to where rows are refused.
         let is_plausible = version.counter < cx.wall_ms / 2;
-        if is_plausible && !self.has_left && !self.is_suspended && self.speaks_for(depth) {
+        if is_plausible && self.own.is_present() && self.speaks_for(depth) {
             self.reissue_zone(depth, version.counter, cx);
         }
         true
