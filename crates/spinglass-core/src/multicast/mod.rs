@@ -36,11 +36,9 @@ pub(crate) mod streams;
 pub(crate) mod subscription;
 
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::cell::Cell;
 use core::net::SocketAddr;
-use core::time::Duration;
 
 pub use self::format::framing::{Assembled, Assembler, Framer, MessageBatch, Run, Whole};
 pub use self::format::proof::{VerifiedBursts, sign_burst};
@@ -54,44 +52,42 @@ pub use crate::wire::multicast::pace::{PaceAsk, PaceReport};
 pub(crate) use crate::wire::multicast::packet::{BURST_PACKETS_MAX, proof_bytes};
 pub use crate::wire::multicast::packet::{LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef};
 
-use self::flow::backpressure::{QUEUED_ROUNDS_MAX, RequestLimit};
+use self::flow::backpressure::QUEUED_ROUNDS_MAX;
 use self::flow::pace::Pace;
 pub(crate) use self::format::fragment::Fragments;
 use self::history::{Notices, ago};
-use self::receiving::delivery::{Deliveries, InternalConsumer};
+use self::receiving::delivery::Deliveries;
 pub(crate) use self::receiving::reassembly::Reassembled;
 use self::receiving::reassembly::Reassembly;
 pub(crate) use self::receiving::receive::{Candidate, Hop, Via};
 use self::receiving::resequence::Resequencer;
-use self::repair::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
-use self::repair::claims::Claims;
-use self::repair::gossip::Gossip;
-use self::repair::ledger::{Ledger, MULTICAST_REQUESTS_MIN};
-use self::repair::loss::LossMeter;
+use self::repair::Repair;
+use self::repair::catch_up::{BACKLOG_BYTES, SPARE_ONE_IN};
 use self::repair::patience::round_trip_to;
-use self::repair::peers::Peers;
-use self::repair::tails::Tails;
+use self::repair::plan::PLAN_ROUNDS;
+use self::retention::buffered::Buffered;
 use self::retention::held::HeldRun;
 pub(crate) use self::retention::held::{Held, HeldRef, UNSHARED_BYTES};
 use self::retention::keep::{Audience, KEPT_GIVE_UP_ROUNDS, TAIL_ROUNDS};
 use self::retention::pool::Pool;
-use self::sending::send_queue::SendQueue;
 pub(crate) use self::sending::sender::ENVELOPE_BYTES;
-use self::sending::sender::{Pacer, Sender, Settings};
+use self::sending::sender::Pacer;
+use self::sending::senders::Senders;
 use self::streams::idle::Idle;
 use self::streams::set::{Class, Streams};
-use self::streams::slot::{Holding, Released};
+use self::streams::slot::Holding;
 use self::streams::stream::Stream;
 use self::streams::tally::Past;
 use self::subscription::cap::Cap;
+use self::subscription::named::Subscriptions;
 pub(crate) use self::subscription::patterns::MatchChange;
 use self::subscription::patterns::Patterns;
-use self::subscription::start::{RESPONSES_PER_ROUND, Starts};
-use crate::config::{Config, Dissemination, MulticastConfig, Start};
+use self::subscription::start::Starts;
+use crate::config::{Config, Dissemination, MulticastConfig};
 use crate::event::DownReason;
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
 use crate::interest::load::Load;
-use crate::interest::share::{PacketKey, Rating};
+use crate::interest::share::PacketKey;
 use crate::members::{BufferingDuty, Members};
 use crate::rng::Prng;
 use crate::security::crypto::Crypto;
@@ -103,8 +99,6 @@ use crate::trace::Tracer;
 use crate::transport::PathTable;
 use crate::wire::outbox::Post;
 
-/// Rounds between two recomputations of how many repair rounds the reliability target needs.
-const PLAN_ROUNDS: u32 = 10;
 /// Bytes that a backlogged sender batches under one signature. Verifying a signature costs each
 /// receiver as much as all other work on some 40 messages of 1 KB.
 const BACKLOG_BURST_BYTES: usize = 256 << 10;
@@ -146,6 +140,18 @@ pub(crate) struct PacketCapacity {
     pub(crate) introduction_bytes: usize,
 }
 
+impl PacketCapacity {
+    /// The size of a packet that leaves room for its sender's record. If datagrams are too small
+    /// for that, the record is sent alone.
+    const fn introduced_bytes(self) -> usize {
+        if self.packet_bytes > 2 * self.introduction_bytes {
+            self.packet_bytes - self.introduction_bytes
+        } else {
+            self.packet_bytes
+        }
+    }
+}
+
 /// The buffer pool and fragment reassembly state for packet batches (runs), shared by all streams.
 #[derive(Debug, Default)]
 struct RunState {
@@ -167,75 +173,32 @@ pub(crate) struct Multicast {
     configured: Dissemination,
     own: MemberId,
     incarnation: Incarnation,
-    /// The maximum packet size in bytes, including the Merkle proof and signature.
-    packet_bytes: usize,
-    /// Bytes of `packet_bytes` that the sender's member record takes when sent along; 0 if
-    /// datagrams are so small that it is sent alone.
-    introduction_bytes: usize,
+    capacity: PacketCapacity,
     round: u32,
     streams: Streams,
     /// The resume positions of freed idle streams. Boxed, since many members have none.
     idle: Option<Box<Idle>>,
     /// The notices about histories. `None` in the paper's protocol.
     history: Option<Box<Notices>>,
-    /// The sending state of each topic on which this member has a stream or queued messages.
-    senders: BTreeMap<TopicId, Box<Sender>>,
-    /// The settings of topics that differ from the defaults.
-    settings: BTreeMap<TopicId, Settings>,
-    /// The last few topics on which this member published packets.
-    latest_topics: VecDeque<TopicId>,
-    queue: SendQueue,
-    subscriptions: BTreeMap<TopicId, Start>,
-    /// Topics whose events go to an internal component of the node instead of the application.
-    layers: BTreeMap<TopicId, InternalConsumer>,
+    senders: Senders,
+    subscriptions: Subscriptions,
     cap: Cap,
-    /// The sampling fraction of each topic that this member does not receive in full.
-    fractions: BTreeMap<TopicId, Rating>,
     /// The wildcard subscriptions. Boxed, since few members use them.
     patterns: Option<Box<Patterns>>,
     /// The state for finding where subscriptions start in each stream. Boxed, since many members
     /// subscribe to nothing.
     starts: Option<Box<Starts>>,
-    /// How many more requests for stream start positions this member may answer in this round.
-    responses_left: u16,
     audience: Audience,
     bursts: VerifiedBursts,
     /// The buffer pool and reassembly state for packet batches. Boxed, since many members have no
     /// stream.
     runs: Option<Box<RunState>>,
-    peers: Peers,
-    ledger: Ledger,
-    catch_up: CatchUp,
+    repair: Repair,
     /// Whether packets are dropped or delayed for long on their way to this member.
-    pub(crate) is_link_full: bool,
-    request_limit: RequestLimit,
+    is_link_full: bool,
     pacer: Pacer,
     pub(crate) pace: Pace,
-    tails: Tails,
-    gossip: Gossip,
-    claims: Claims,
-    loss: LossMeter,
-    /// Bytes that a backlogged sender accumulates per burst, so that the packets share one
-    /// signature.
-    burst_bytes: usize,
-    /// The number of gossip rounds that repair needs to reach the reliability target, if a round
-    /// trip takes less than a round.
-    give_up_rounds: u32,
-    /// Rounds for which a packet is buffered long-term: the time that repair needs to reach the
-    /// reliability target over the longest path.
-    holding_rounds: u32,
-    /// The number of requests for one packet in a round at which the repair is sent by multicast
-    /// instead of unicast.
-    multicast_from: u32,
-    /// The group size and loss percentage from which the repair rounds were last computed;
-    /// initially zeros.
-    planned_for: (u32, u32),
-    gap_wait: Duration,
-    buffered: Released,
-    /// The last round in which buffer eviction found no more packets to free in idle streams.
-    exhausted_round: u32,
-    /// The last round in which buffer eviction found no more packets to free in the largest stream.
-    balanced_round: u32,
+    buffered: Buffered,
     /// The accumulated traffic counters of streams that have ended, by topic.
     past: Past,
     /// Proofs of senders' equivocation found since the last `take_proofs`.
@@ -252,58 +215,29 @@ impl Multicast {
         now: Instant,
         rng: Prng,
     ) -> Self {
-        let PacketCapacity { packet_bytes, introduction_bytes } = capacity;
         let config = settings.multicast.clone();
         let pacer = Pacer::new(config.unguided_rate(), config.send_burst_bytes, now);
-        let mut ledger = Ledger::default();
-        ledger.begin_round(config.repair_bytes_per_round, config.solicit_bytes_per_round);
         Self {
             own,
             incarnation,
-            packet_bytes,
-            introduction_bytes: if packet_bytes > 2 * introduction_bytes {
-                introduction_bytes
-            } else {
-                0
-            },
+            capacity,
             round: 1,
             streams: Streams::default(),
             idle: None,
             history: None,
-            senders: BTreeMap::new(),
-            settings: BTreeMap::new(),
-            latest_topics: VecDeque::new(),
-            queue: SendQueue::default(),
-            subscriptions: BTreeMap::new(),
-            layers: BTreeMap::new(),
+            senders: Senders::default(),
+            subscriptions: Subscriptions::default(),
             cap: Cap::new(config.receive_rate_max),
-            fractions: BTreeMap::new(),
             patterns: None,
             starts: None,
-            responses_left: RESPONSES_PER_ROUND,
             audience: Audience::default(),
             bursts: VerifiedBursts::default(),
             runs: None,
-            peers: Peers::default(),
-            ledger,
-            catch_up: CatchUp::default(),
+            repair: Repair::new(&config),
             is_link_full: false,
-            request_limit: RequestLimit::default(),
             pacer,
             pace: Pace::new(settings.fixed_pace),
-            tails: Tails::new(),
-            gossip: Gossip::NEW,
-            claims: Claims::default(),
-            loss: LossMeter::default(),
-            burst_bytes: BACKLOG_BURST_BYTES.min(config.send_burst_bytes / 4),
-            give_up_rounds: config.give_up_rounds_min.into(),
-            holding_rounds: config.give_up_rounds_min.into(),
-            multicast_from: MULTICAST_REQUESTS_MIN,
-            planned_for: (0, 0),
-            gap_wait: config.gap_wait,
-            buffered: Released::default(),
-            exhausted_round: 0,
-            balanced_round: 0,
+            buffered: Buffered::default(),
             past: Past::default(),
             proofs: Vec::new(),
             rng,
@@ -314,6 +248,15 @@ impl Multicast {
 
     pub(crate) const fn round(&self) -> u32 {
         self.round
+    }
+
+    pub(crate) const fn is_link_full(&self) -> bool {
+        self.is_link_full
+    }
+
+    /// Counts the link as full until the next round.
+    pub(crate) const fn on_long_queue(&mut self) {
+        self.is_link_full = true;
     }
 
     /// Restricts packet dissemination to unicast trees if `alone` is set, or else restores the
@@ -327,14 +270,14 @@ impl Multicast {
     pub(crate) fn on_round(&mut self, round: u32, is_flooded: bool, cx: &mut Cx<'_>) {
         self.note_sleep(round);
         self.round = round;
-        self.tails.begin_round();
-        self.claims.begin_round();
+        self.repair.tails.begin_round();
+        self.repair.claims.begin_round();
         self.streams.wake_due(round);
         // A member that does not keep up repairs half of what it may.
         let halvings = u32::from(self.pace.overload.is_full(cx.now));
-        let (asked, budget) = self.ledger.solicited();
-        let times = self.catch_up.begin_round(asked, budget);
-        if times > 1 && self.streams.active().any(Stream::has_holes) {
+        let (asked, budget) = self.repair.ledger.solicited();
+        let times = self.repair.catch_up.begin_round(asked, budget);
+        if times > 1 && self.streams.active().any(|it| it.window.has_holes()) {
             // Requests wait for this round's budget.
             cx.timers.set_earlier(Timer::Solicit, cx.now);
         }
@@ -342,21 +285,17 @@ impl Multicast {
         let times = times.max(flow.solicit_times(self.config.solicit_bytes_per_round));
         let solicit_bytes = (self.config.solicit_bytes_per_round >> halvings).saturating_mul(times);
         let repairs = flow.repair_bytes(self.config.repair_bytes_per_round, cx.members.count());
-        self.ledger.begin_round(repairs >> halvings, solicit_bytes);
-        self.catch_up.on_round(round);
-        self.catch_up.has_backlog &= self.buffered.bytes > self.config.buffer_bytes_max;
-        self.loss.end_round();
-        self.peers.on_round(round);
+        self.repair.ledger.begin_round(repairs >> halvings, solicit_bytes);
+        self.repair.catch_up.on_round(round);
+        self.repair.catch_up.has_backlog &= self.buffered.bytes() > self.config.buffer_bytes_max;
+        self.repair.loss.end_round();
+        self.repair.peers.on_round(round);
         self.expire_early(cx);
         self.follow_queues(cx);
         self.find_stalled(cx);
         self.on_pace_round(cx);
-        cx.stats.loss_ppm = self.loss.ppm;
-        // A wait that reordering has lengthened shrinks again.
-        self.gap_wait = self.config.gap_wait.max(self.gap_wait * 31 / 32);
-        if self.planned_for == (0, 0) || round.is_multiple_of(PLAN_ROUNDS) {
-            self.plan(cx.members.count());
-        }
+        cx.stats.loss_ppm = self.repair.loss.ppm;
+        self.repair.plan.on_round(round, cx.members.count(), self.repair.loss.ppm, &self.config);
         if round.is_multiple_of(PLAN_ROUNDS) {
             self.rate_active_streams(cx);
         }
@@ -374,27 +313,6 @@ impl Multicast {
         self.send_digests(is_flooded, cx);
     }
 
-    /// Computes how many repair rounds the reliability target needs at the measured loss, in a
-    /// group of `count` members.
-    fn plan(&mut self, count: usize) {
-        // Whole per cents, rounded up, so that the plan is seldom computed anew.
-        let loss = self.loss.ppm.div_ceil(10_000).max(1);
-        let inputs = (u32::try_from(count).unwrap_or(u32::MAX), loss);
-        if self.planned_for == inputs {
-            return;
-        }
-        self.planned_for = inputs;
-        let rounds = plan::give_up_rounds(&plan::Question {
-            members: count,
-            loss_percent: loss,
-            nines: self.config.reliability.nines,
-            fanout: self.config.digest_fanout,
-        });
-        let (least, most) = (self.config.give_up_rounds_min, self.config.give_up_rounds_max);
-        self.give_up_rounds = rounds.clamp(least.into(), most.into());
-        self.multicast_from = plan::crowd(count, loss).max(MULTICAST_REQUESTS_MIN);
-    }
-
     /// Whether a topic's subscribers recover lost messages by themselves.
     pub(crate) fn skips_stale(&self, topic: TopicId) -> bool {
         self.starts.as_ref().is_some_and(|starts| starts.skipping.contains(&topic.plain()))
@@ -402,7 +320,7 @@ impl Multicast {
 
     /// Whether a component of the node consumes a topic.
     pub(crate) fn is_layer(&self, topic: TopicId) -> bool {
-        self.layers.contains_key(&topic)
+        self.subscriptions.internal_consumer(topic).is_some()
     }
 
     pub(crate) fn skip_stale(&mut self, topic: TopicId) {
@@ -414,10 +332,10 @@ impl Multicast {
     fn age(&mut self, cx: &mut Cx<'_>) {
         let (own, round, patience) = (self.own, self.round, self.patience());
         let long = patience.rounds(cx.paths.longest());
-        self.holding_rounds = long;
+        self.repair.plan.hold_for(long);
         let (idle, count) = (self.config.idle_rounds, self.config.long_term_bufferers);
         let longest = patience.rounds_max;
-        let usual = self.catch_up.buffer_bytes(&self.config);
+        let usual = self.repair.catch_up.buffer_bytes(&self.config);
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
         let mut changed = Vec::new();
         let holds_own = cx.members.has_other_regions() || self.pace.buffers_own();
@@ -425,7 +343,7 @@ impl Multicast {
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.active_mut() {
             let mut lost = 0;
-            if stream.has_holes() {
+            if stream.window.has_holes() {
                 let give_up = patience.rounds(round_trip_to(stream.id.sender, cx));
                 let queued =
                     if stream.upstream.awaited_round == round { QUEUED_ROUNDS_MAX } else { 0 };
@@ -438,15 +356,15 @@ impl Multicast {
             {
                 lost += stream.give_up_stale(round, self.config.give_up_rounds_min.into());
             }
-            if stream.has_holes()
+            if stream.window.has_holes()
                 && let Some(age) = self.starts.as_ref().and_then(|it| it.age_max(stream.id, cx))
             {
-                lost += stream.give_up_before(ago(cx.now, age));
+                lost += stream.window.give_up_before(ago(cx.now, age));
             }
             let discovered = stream.discover_until_round.is_some_and(|until| round >= until);
             let is_delayed = core::mem::replace(&mut stream.credit, BACKLOG_BYTES) == 0;
             // It may be waiting for a stream of its sender's last incarnation.
-            let is_waiting = stream.held(stream.next()).is_some();
+            let is_waiting = stream.window.held(stream.window.next()).is_some();
             if lost > 0 || discovered || is_delayed || is_waiting {
                 changed.push(stream.id);
             }
@@ -461,7 +379,7 @@ impl Multicast {
                 false if stream.is_replayed => stream.kept_from(round),
                 false => u64::MAX,
             };
-            let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
+            let excess_bytes = self.buffered.bytes().saturating_sub(spare_bytes);
             let holding = Holding { idle, long, longest, excess_bytes };
             let mut duty = BufferingDuty::new(count);
             let pool = &mut self.runs.get_or_insert_default().pool;
@@ -469,8 +387,7 @@ impl Multicast {
                 let key = PacketKey { stream: id, sequence, load };
                 sequence >= own_from || duty.covers(&key, cx.members)
             });
-            self.buffered.packets -= released.packets;
-            self.buffered.bytes -= released.bytes;
+            self.buffered.remove(released);
         }
         for id in changed {
             self.deliver(id, cx);
@@ -481,8 +398,8 @@ impl Multicast {
     pub(crate) fn streams_of_late(&self, most: usize) -> Vec<PacketKey> {
         let others = self.streams.all().filter(|stream| stream.id.sender != self.own);
         let mut streams: Vec<&Stream> = others.collect();
-        streams.sort_by_key(|stream| core::cmp::Reverse(stream.arrived));
-        let newest = |stream: &Stream| stream.key(stream.high().saturating_sub(1));
+        streams.sort_by_key(|stream| core::cmp::Reverse(stream.arrivals.last()));
+        let newest = |stream: &Stream| stream.key(stream.window.high().saturating_sub(1));
         streams.into_iter().take(most).map(newest).collect()
     }
 
@@ -498,7 +415,7 @@ impl Multicast {
 
     /// Removes a member that is down from the recently seen gossip partners.
     pub(crate) fn on_member_down(&mut self, id: MemberId, reason: DownReason) {
-        self.peers.forget(id);
+        self.repair.peers.forget(id);
         if reason == DownReason::Left {
             self.on_member_left(id);
         }
@@ -514,7 +431,7 @@ impl Multicast {
         let (stream, last) = (self.streams.get(&id), Cell::new(None::<&HeldRun>));
         move |sequence| {
             last.get().and_then(|run| run.get(sequence)).or_else(|| {
-                let buffered = stream.and_then(|stream| stream.run_of(sequence));
+                let buffered = stream.and_then(|stream| stream.window.run_of(sequence));
                 last.set(buffered.or_else(|| self.early(&id, sequence)));
                 last.get()?.get(sequence)
             })
@@ -522,9 +439,9 @@ impl Multicast {
     }
 
     pub(crate) fn fill_gauges(&self, stats: &mut Stats) {
-        stats.buffered_bytes = self.buffered.bytes as u64;
-        stats.buffered_packets = self.buffered.packets as u64;
-        stats.give_up_rounds = self.give_up_rounds;
+        stats.buffered_bytes = self.buffered.bytes() as u64;
+        stats.buffered_packets = self.buffered.packets() as u64;
+        stats.give_up_rounds = self.repair.plan.give_up_rounds();
         stats.pace_bytes = self.pacer.rate();
     }
 
@@ -532,17 +449,20 @@ impl Multicast {
         // An old packet goes after those before it, which may have come a hole's lifetime later.
         let longest = u32::from(self.config.give_up_rounds_max);
         let keep = |stream: &Stream| {
-            longest + 1 + if stream.awaited_until > 0 { longest } else { self.holding_rounds }
+            longest
+                + 1
+                + if stream.awaited_until > 0 { longest } else { self.repair.plan.holding_rounds() }
         };
         let streams = self.streams.all();
         for stream in streams {
             stream.check_invariants(self.round, keep(stream));
         }
         let streams = self.streams.all();
-        let held: usize =
-            streams.map(|stream| stream.all_held().packets - stream.dropped().packets).sum();
-        let dropped: usize = self.streams.all().map(|stream| stream.dropped().packets).sum();
-        let account = self.buffered.packets;
+        let held: usize = streams
+            .map(|stream| stream.window.all_held().packets - stream.window.dropped().packets)
+            .sum();
+        let dropped: usize = self.streams.all().map(|stream| stream.window.dropped().packets).sum();
+        let account = self.buffered.packets();
         assert!(held + dropped == account, "{held} and {dropped} packets held, {account} counted");
         self.streams.check_invariants();
         self.check_limits();

@@ -143,7 +143,7 @@ impl Node {
     /// has little bandwidth or drops packets.
     #[must_use]
     pub const fn is_link_congested(&self) -> bool {
-        self.detector.probes_time_out() || self.multicast.is_link_full
+        self.detector.probes_time_out() || self.multicast.is_link_full()
     }
 
     /// Whether this member knows of others, but has received nothing from them for about eight

@@ -757,7 +757,9 @@ impl Node {
         }
         self.multicast.on_round(round, self.reply_port.is_some(), &mut cx!(self, now));
         self.multicast.shape_trees(self.table.may_be_quiet(), &mut cx!(self, now));
-        self.multicast.is_link_full |= self.path_table.has_long_queue();
+        if self.path_table.has_long_queue() {
+            self.multicast.on_long_queue();
+        }
         if self.table.is_suspended() {
             self.multicast.poll_senders(&mut cx!(self, now));
         }

@@ -194,7 +194,7 @@ impl Multicast {
         }
         let packet = self.next_key(topic);
         let subtrees = self.subtrees(&packet, cx).into_iter();
-        let initial = WINDOW_INITIAL * cost(self.packet_bytes);
+        let initial = WINDOW_INITIAL * cost(self.capacity.packet_bytes);
         let window = |to| cx.paths.windows().and_then(|windows| windows.burst_bytes(to));
         let sizes = subtrees.map(|(to, it)| (window(to).unwrap_or(initial), it.subscribers.into()));
         let mut sizes: Vec<(u64, u64)> = sizes.collect();
@@ -204,7 +204,8 @@ impl Multicast {
             slower += count;
             slower > all / 2
         });
-        let turn = Lane::rest_of_turn(&packet).map(|packets| packets * self.packet_bytes as u64);
+        let turn =
+            Lane::rest_of_turn(&packet).map(|packets| packets * self.capacity.packet_bytes as u64);
         let bytes = median.map(|(bytes, _)| *bytes).into_iter().chain(turn).min();
         bytes.and_then(|bytes| usize::try_from(bytes).ok()).unwrap_or(usize::MAX)
     }
@@ -212,9 +213,9 @@ impl Multicast {
     /// The median rate at which this member's tree children acknowledge data on its most recent
     /// topic, if congestion windows limit it.
     pub(in crate::multicast) fn delivery_rate(&self, cx: &mut Cx<'_>) -> Option<u64> {
-        let topic = *self
-            .latest_topics
-            .front()
+        let topic = self
+            .senders
+            .last_topic()
             .filter(|_| self.config.dissemination == Dissemination::Trees)?;
         let tree = cx.members.tree(&self.next_key(topic), self.config.tree_shape());
         let windows = cx.paths.windows()?;
@@ -231,7 +232,7 @@ impl Multicast {
             return Subtree::UNKNOWN;
         };
         // Of two narrow trees, this member is a leaf in one.
-        let newest = stream.key(stream.high().saturating_sub(1));
+        let newest = stream.key(stream.window.high().saturating_sub(1));
         let trees = [newest].into_iter().chain(Lane::other(&newest));
         let counts = trees.map(|packet| self.count_below(&packet, cx));
         let below = counts.max_by_key(|it| (it.subscribers, it.blocked)).unwrap_or_default();
@@ -254,11 +255,12 @@ impl Multicast {
         let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
         stream.upstream.delays(self.round)
             && stream
+                .window
                 .holes()
                 .values()
                 .nth(LAG_PACKETS)
                 .is_some_and(|it| cx.now.since(it.since) > overdue)
-            && !stream.holes().values().take(HOLES_SCANNED).any(|it| it.is_kept)
+            && !stream.window.holes().values().take(HOLES_SCANNED).any(|it| it.is_kept)
     }
 
     /// Builds a report for `to`, a child in the multicast tree, on whether a stream's packets are
@@ -338,8 +340,8 @@ impl Multicast {
             *sequence >= high
                 || stream.is_some_and(|stream| {
                     // A stream that is starting may yet go back to earlier packets.
-                    stream.holes().contains_key(sequence)
-                        || is_starting && *sequence < stream.next()
+                    stream.window.holes().contains_key(sequence)
+                        || is_starting && *sequence < stream.window.next()
                 })
         };
         let missing =
@@ -364,8 +366,9 @@ impl Multicast {
     ) -> Option<Instant> {
         let is_queued = |it: &&Stream| it.upstream.delays(self.round) || self.is_flowing(it);
         let stream = self.streams.get(id).filter(is_queued)?;
-        let pause = (2 * stream.pause).max(self.config.tail_wait);
-        Some(stream.arrived + pause + round_trip_to(id.sender, cx)).filter(|until| *until > cx.now)
+        let pause = (2 * stream.arrivals.pause()).max(self.config.tail_wait);
+        Some(stream.arrivals.last() + pause + round_trip_to(id.sender, cx))
+            .filter(|until| *until > cx.now)
     }
 
     /// Whether `sender`'s packets on `topic` are reported as queued upstream, and some have arrived
@@ -375,7 +378,7 @@ impl Multicast {
             self.streams.of_topic(topic).filter(|id| (id.topic, id.sender) == (topic, sender));
         ids.filter_map(|id| self.streams.get(&id)).any(|stream| {
             stream.upstream.delays(self.round)
-                && now.since(stream.arrived) <= self.config.round * TAIL_ROUNDS
+                && now.since(stream.arrivals.last()) <= self.config.round * TAIL_ROUNDS
         })
     }
 
@@ -388,8 +391,8 @@ impl Multicast {
     /// Extends, once per round, the deadlines of streams whose packets are still queued on a path,
     /// so that they stay repairable and listed in digests.
     pub(in crate::multicast) fn follow_queues(&mut self, cx: &Cx<'_>) {
-        self.request_limit.on_round(cx.stats.packet_bytes_received);
-        let is_narrow = self.request_limit.mean < NARROW_BYTES_PER_ROUND;
+        self.repair.request_limit.on_round(cx.stats.packet_bytes_received);
+        let is_narrow = self.repair.request_limit.mean < NARROW_BYTES_PER_ROUND;
         let is_late = |it: &Stream| {
             let is_long = is_narrow && self.round < it.upstream.long_until;
             it.upstream.drops(self.round) || is_long && self.expected_until(&it.id, cx).is_some()
@@ -404,19 +407,19 @@ impl Multicast {
             .filter(|it| round.saturating_sub(TAIL_ROUNDS) < it.upstream.long_until);
         let delayed: BTreeSet<MemberId> =
             delayed.map(|it| it.id.sender).filter(|it| self.may_wait_for(*it, cx)).collect();
-        for stream in self.streams.active_mut().filter(|it| it.has_holes()) {
+        for stream in self.streams.active_mut().filter(|it| it.window.has_holes()) {
             let upstream = stream.upstream;
             let is_queued = delayed.contains(&stream.id.sender) && !upstream.has_dropped(round);
-            if is_queued || upstream.delays(round) || stream.backs_off() {
+            if is_queued || upstream.delays(round) || stream.window.backs_off() {
                 // Its repairs take longer, too.
-                stream.slept(1);
+                stream.window.slept(1);
             }
             if is_queued && upstream.delays(round) {
                 // The parent's queue has all later packets, however long they take.
                 stream.expect_from(upstream.forwarded, due, round);
             }
             // A packet that was old when a parent skipped it was lost in an outage.
-            let oldest = stream.holes().first_key_value();
+            let oldest = stream.window.holes().first_key_value();
             if is_queued
                 && !oldest.is_some_and(|(at, hole)| hole.is_kept && *at < upstream.forwarded)
             {
@@ -426,7 +429,9 @@ impl Multicast {
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         for (to, id, flow) in cx.paths.windows().into_iter().flat_map(|windows| windows.flows()) {
             for queued in flow.packets.iter().filter(|_| id.kind() == PacketKind::Repair) {
-                self.ledger.carry_over((to, id.stream, queued.sequence), queued.packet.len());
+                self.repair
+                    .ledger
+                    .carry_over((to, id.stream, queued.sequence), queued.packet.len());
             }
             if let Some(stream) = self.streams.get_mut(&id.stream) {
                 (stream.awaited_until, stream.active_round) = (until, self.round);

@@ -201,7 +201,7 @@ impl Multicast {
         let [publishers, subscribers] = NOTICE_TOPICS.map(|text| {
             let topic = TopicId::of_text(text, cx.crypto);
             cx.members.name_text(topic, text);
-            self.layers.insert(topic, InternalConsumer::History);
+            self.subscriptions.divert(topic, InternalConsumer::History);
             self.skip_stale(topic);
             topic
         });
@@ -249,7 +249,7 @@ impl Multicast {
 
     /// Whether this member has subscriptions that a history may serve.
     pub(crate) fn reads_histories(&self) -> bool {
-        self.history.as_ref().is_some_and(|it| self.subscriptions.contains_key(&it.subscribers))
+        self.history.as_ref().is_some_and(|it| self.subscriptions.contains(it.subscribers))
     }
 
     /// Whether this member was absent so lately that a stream's first packets may be lost.
@@ -267,14 +267,14 @@ impl Multicast {
     pub(super) fn is_historic(&self, topic: TopicId, members: &Members) -> bool {
         self.history.is_some()
             && !self.skips_stale(topic)
-            && !self.layers.contains_key(&topic.plain())
+            && !self.is_layer(topic.plain())
             && members.text(topic).is_none_or(|it| !it.starts_with(INNER))
     }
 
     /// Whether this member's packets on a topic go into its history.
     pub(super) fn is_recorded(&self, topic: TopicId) -> bool {
         self.history_kind() != HistoryKind::None
-            && self.senders.get(&topic).is_some_and(|sender| sender.stamper.is_some())
+            && self.senders.get(topic).is_some_and(|sender| sender.stamper.is_some())
     }
 
     /// The gap for packets that gossip will not bring.
@@ -439,7 +439,7 @@ impl Multicast {
 
     /// Subscribes to one of the topics of notices, or ends that. Returns whether this is a change.
     fn follow(&mut self, topic: TopicId, is_wanted: bool, cx: &mut Cx<'_>) -> bool {
-        let has_changed = self.subscriptions.contains_key(&topic) != is_wanted;
+        let has_changed = self.subscriptions.contains(topic) != is_wanted;
         if has_changed && is_wanted {
             self.subscribe(topic, Start::Live, cx);
         } else if has_changed {
@@ -495,7 +495,7 @@ impl Multicast {
             Body::Closing => {
                 history.note_closed(from);
                 let mut streams = self.streams.active().filter(|it| it.id.sender == from);
-                if streams.any(|it| it.class == Class::Application && it.has_undelivered()) {
+                if streams.any(|it| it.class == Class::Application && it.window.has_undelivered()) {
                     let age = Some(margin);
                     cx.deliveries.emit_history(HistoryEvent::Offered { publisher: from, age });
                 }

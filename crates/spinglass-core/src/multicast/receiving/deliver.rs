@@ -37,14 +37,14 @@ impl Multicast {
             && !cx.tracer.is_enabled();
         let mut delay = Duration::ZERO;
         while stream.credit > 0 {
-            stream.end_replay(stream.next());
+            stream.end_replay(stream.window.next());
             if stream.want_next(cx.now, self.round) {
-                cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
+                cx.timers.set_earlier(Timer::Solicit, cx.now + self.repair.plan.gap_wait());
                 break;
             }
-            let Some(next) = stream.pop_next() else { break };
+            let Some(next) = stream.window.pop_next() else { break };
             // A run of missing packets may reach beyond the replay.
-            stream.end_replay(stream.next() - 1);
+            stream.end_replay(stream.window.next() - 1);
             match next {
                 Next::Packet(sequence, held) => {
                     let is_first = sequence >= deliver_from && replace(&mut stream.begins, false);
@@ -76,7 +76,7 @@ impl Multicast {
                         }),
                     });
                     let (Ok(last) | Err(last)) = pushed;
-                    let bytes = stream.pop_until(last.0 + 1);
+                    let bytes = stream.window.pop_until(last.0 + 1);
                     stream.credit = stream.credit.saturating_sub(bytes);
                     if pushed.is_err() {
                         emit_gap(consumer, Gap::new(id, Sequence(last.0), 1), cx);
@@ -103,8 +103,9 @@ impl Multicast {
                     let kept = kept.min(stream.owed_from);
                     let mut numbers =
                         from.max(deliver_from).max(kept)..from.saturating_add(packets);
-                    let is_meant =
-                        |number| sieve.takes(number) && (stream.is_replayed || stream.took(number));
+                    let is_meant = |number| {
+                        sieve.takes(number) && (stream.is_replayed || stream.sampling.took(number))
+                    };
                     let are_meant = numbers.any(is_meant);
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let open = assembler

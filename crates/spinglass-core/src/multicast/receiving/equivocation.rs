@@ -25,7 +25,7 @@ const PROOFS_MAX: usize = 16;
 /// Whether the stream holds a packet with the same sequence number as `packet` but different
 /// content.
 pub(in crate::multicast) fn is_conflicting(stream: &Stream, packet: &PacketRef<'_>) -> bool {
-    stream.held(packet.header.sequence.0).is_some_and(|held| !held.has_leaf(packet.leaf))
+    stream.window.held(packet.header.sequence.0).is_some_and(|held| !held.has_leaf(packet.leaf))
 }
 
 impl Multicast {
@@ -52,7 +52,7 @@ impl Multicast {
 
     /// Copies a buffered packet for use as one half of an equivocation proof.
     pub(crate) fn exhibit(&self, stream: &StreamId, sequence: u64) -> Option<Exhibit> {
-        let held = self.streams.get(stream)?.held(sequence)?;
+        let held = self.streams.get(stream)?.window.held(sequence)?;
         let (stream, bytes) = (*stream, held.to_vec().into());
         Some(Exhibit::Packet { stream, sequence, leaf: held.leaf().len(), bytes })
     }
@@ -83,15 +83,15 @@ impl Multicast {
         stream: &Stream,
         crypto: &mut dyn Crypto,
     ) -> Option<Sample> {
-        let newest = stream.high().checked_sub(1)?;
-        let span = SAMPLED_PACKETS.min(stream.high());
+        let newest = stream.window.high().checked_sub(1)?;
+        let span = SAMPLED_PACKETS.min(stream.window.high());
         let [turn, ..] = self.own.0;
         let turn = u64::from(self.round).wrapping_mul(29).wrapping_add(turn.into());
         let is_quiet = stream.tail.was_announced();
         let back = if is_quiet { 0 } else { turn % span };
         let (sequence, held) = [newest - back, newest]
             .into_iter()
-            .find_map(|sequence| stream.held(sequence).map(|held| (sequence, held)))?;
+            .find_map(|sequence| stream.window.held(sequence).map(|held| (sequence, held)))?;
         Some(Sample::of(sequence, &held.leaf(), (self.own, self.round), crypto))
     }
 
@@ -105,7 +105,8 @@ impl Multicast {
     ) {
         for Entry { stream, sample, .. } in &digest.entries {
             let Some(sample) = sample else { continue };
-            let held = self.streams.get(stream).and_then(|stream| stream.held(sample.sequence));
+            let held =
+                self.streams.get(stream).and_then(|stream| stream.window.held(sample.sequence));
             let Some(held) = held else { continue };
             let reporter = (from.id, digest.round);
             let own = Sample::of(sample.sequence, &held.leaf(), reporter, cx.crypto);
@@ -127,7 +128,7 @@ impl Multicast {
         for id in self.streams.select(|id| id.sender == sender) {
             self.remove_stream(&id, members);
         }
-        self.claims.forget(sender);
-        self.peers.forget(sender);
+        self.repair.claims.forget(sender);
+        self.repair.peers.forget(sender);
     }
 }

@@ -145,8 +145,8 @@ impl Multicast {
     /// none starts its stream.
     fn key_for_run(&self, id: &StreamId, run: Range<u64>, cx: &mut Cx<'_>) -> Option<PublicKey> {
         let stream = self.streams.get_active(id)?;
-        let is_steady = (run.start..run.end.min(stream.high()))
-            .all(|it| stream.holes().contains_key(&it))
+        let is_steady = (run.start..run.end.min(stream.window.high()))
+            .all(|it| stream.window.holes().contains_key(&it))
             && stream.is_steady()
             && self.early_among(id, run).is_none();
         let (key, _) = cx.members.key_of(id.sender)?;
@@ -189,12 +189,12 @@ impl Multicast {
         loop {
             let Some(stream) = self.streams.get(&id) else { return };
             let sequence = run.range().start;
-            if sequence == stream.high() && hop.via == Via::Spread {
+            if sequence == stream.window.high() && hop.via == Via::Spread {
                 break;
             }
             let rest = run.split_off(sequence + 1);
             // Making room for one packet may have given up the next.
-            if stream.wants(sequence) {
+            if stream.window.wants(sequence) {
                 let age = if hop.via == Via::Repair { self.age_of(&id, hop.via) } else { 0 };
                 self.accept(&run.head().header(), hop, run, age, cx);
             }
@@ -209,7 +209,7 @@ impl Multicast {
         stream.count_received(packets, bytes);
         cx.stats.packets_received += packets as u64;
         let arrival = Arrival { expected: packets as u64, missed: 0, is_late: false };
-        self.loss.note(arrival);
+        self.repair.loss.note(arrival);
         self.pace.note(id.sender, bytes, arrival, self.round);
         self.watch_tail(id, cx);
         self.make_room(id, cx.now);
@@ -238,11 +238,11 @@ impl Multicast {
             self.rate_stream(header.stream, cx);
         }
         if let Some(stream) = self.streams.get(&header.stream) {
-            if self.is_nothing_to_us(stream.sieve().rating(), &header, cx) {
+            if self.is_nothing_to_us(stream.sampling.sieve().rating(), &header, cx) {
                 return Ok(false);
             }
             let is_early = self.early(&header.stream, header.sequence.0).is_some();
-            if stream.wants(header.sequence.0) && !is_early
+            if stream.window.wants(header.sequence.0) && !is_early
                 || is_conflicting(stream, &candidate.packet)
             {
                 return Ok(true);
@@ -274,7 +274,7 @@ impl Multicast {
                 let stream = self.streams.get(&candidate.packet.header.stream);
                 if stream.is_some_and(|stream| stream.upstream.delays(self.round)) {
                     // A repair has overtaken it.
-                    self.lengthen_gap_wait();
+                    self.repair.plan.on_late_packet(&self.config);
                 }
             }
             Via::Repair => {
@@ -313,7 +313,10 @@ impl Multicast {
         let age = self.age_of(&id, *via);
         match self.streams.get(&id) {
             None => self.begin_stream(packet, *via, age, cx),
-            Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
+            Some(stream)
+                if stream.sampling.is_raised()
+                    && packet.header.sequence.0 >= stream.window.high() =>
+            {
                 self.resume(&packet.header, *via == Via::Repair, cx);
             }
             Some(stream) if stream.deliver_from == NOTHING => {
@@ -341,16 +344,15 @@ impl Multicast {
         let (id, round) = (header.stream, self.round);
         // Packets that wait for a hole would be lost with a jump. But a flush would also end the
         // wait for the sender's response, which shows what was missed before the first packet.
-        if self.streams.get(&id).is_some_and(|it| it.would_jump(header.sequence.0))
+        if self.streams.get(&id).is_some_and(|it| it.window.would_jump(header.sequence.0))
             && !self.is_starting(&id)
         {
             self.flush_stream(id, cx);
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
         hop.trace(id, &held, cx);
+        self.buffered.add(&held);
         let accepted = stream.accept(header, held, age, cx.now, round);
-        self.buffered.packets += 1;
-        self.buffered.bytes += bytes;
         cx.stats.packets_received += 1;
         let is_kept = age > TAIL_ROUNDS || accepted.filled.is_some_and(|hole| hole.is_kept);
         let arrival = self.note_arrival(via, accepted, hop.from, cx);
@@ -358,13 +360,14 @@ impl Multicast {
             self.pace.note(id.sender, bytes, arrival, round);
         }
         if via == Via::Repair {
-            self.catch_up.note(bytes);
+            self.repair.catch_up.note(bytes);
             self.note_answer(hop.from, cx);
         }
         if via == Via::Repair && age <= TAIL_ROUNDS {
             self.repaired(header, hop, is_kept, cx);
         }
-        if let Some(hole) = self.streams.get(&id).filter(|stream| !stream.holes().is_empty()) {
+        if let Some(hole) = self.streams.get(&id).filter(|stream| !stream.window.holes().is_empty())
+        {
             self.watch_holes(accepted.advance, hole.id, cx);
         }
         self.watch_tail(id, cx);
@@ -399,15 +402,15 @@ impl Multicast {
             missed: advance.saturating_sub(u64::from(!is_repair)),
             is_late: !is_repair && filled.is_some(),
         };
-        self.loss.note(arrival);
+        self.repair.loss.note(arrival);
         if is_repair {
-            self.gossip.on_loss();
+            self.repair.gossip.on_loss();
         }
         cx.stats.repairs_received += u64::from(is_repair && filled.is_some());
         let Some(hole) = filled else { return arrival };
         if via == Via::Spread {
             if hole.asked.is_some() {
-                self.lengthen_gap_wait();
+                self.repair.plan.on_late_packet(&self.config);
             }
         } else if let Some((whom, Some(asked))) = hole.first
             && cx.members.address_of(from) == Some(whom)
@@ -415,12 +418,6 @@ impl Multicast {
             self.note_round_trip(whom, asked, cx);
         }
         arrival
-    }
-
-    /// Lengthens the wait before missing packets are requested, after a requested packet turned out
-    /// to be merely late.
-    fn lengthen_gap_wait(&mut self) {
-        self.gap_wait = (self.gap_wait * 5 / 4).min(self.config.round);
     }
 
     /// Forwards consecutive packets along the multicast tree, as one batch if they are known to

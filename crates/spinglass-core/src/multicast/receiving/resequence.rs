@@ -80,10 +80,10 @@ impl Multicast {
     ) -> Option<HeldRun> {
         let packet = PacketKey { stream: id, sequence: run.range().start, load: run.head().load() };
         let is_early = self.streams.get(&id).is_some_and(|stream| {
-            stream.high() < packet.sequence
+            stream.window.high() < packet.sequence
                 && (packet.load.is_narrow() || stream.is_narrow())
                 && stream.is_steady()
-                && stream.sieve().bears(stream.high(), packet.load)
+                && stream.sampling.sieve().bears(stream.window.high(), packet.load)
         });
         if !is_early {
             return Some(run);
@@ -98,7 +98,7 @@ impl Multicast {
     /// Moves a stream's early packets into it: those that are due, or `all`.
     pub(in crate::multicast) fn release_early(&mut self, id: StreamId, all: bool, cx: &mut Cx<'_>) {
         while self.runs.as_ref().is_some_and(|it| it.resequencer.bytes > 0) {
-            let high = self.streams.get(&id).map_or(u64::MAX, |it| it.high());
+            let high = self.streams.get(&id).map_or(u64::MAX, |it| it.window.high());
             let is_due = |it: &Early| all || it.run.range().start <= high;
             let runs = self.runs.get_or_insert_default();
             let Some(Early { run, hop, .. }) = runs.resequencer.pop(id, is_due) else { return };
@@ -114,7 +114,8 @@ impl Multicast {
         waiting.dedup_by_key(|(id, _)| *id);
         for (id, since) in waiting {
             let is_flowing = self.streams.get(&id).is_some_and(|it| {
-                cx.now.since(it.arrived.max(since)) < self.config.round.max(2 * it.pause)
+                cx.now.since(it.arrivals.last().max(since))
+                    < self.config.round.max(2 * it.arrivals.pause())
             });
             self.release_early(id, !is_flowing, cx);
             self.deliver(id, cx);

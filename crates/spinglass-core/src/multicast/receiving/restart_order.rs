@@ -22,11 +22,12 @@ impl Multicast {
         let begun = self.streams.incarnations(id).filter(|it| it.tally.messages_delivered > 0);
         let begun = begun.map(|it| it.id).max();
         // Packets that wait cannot be released.
-        let must_flush = self.buffered.bytes > self.config.catch_up_bytes_max()
-            || self.streams.incarnations(id).any(Stream::is_over_window);
+        let must_flush = self.buffered.bytes() > self.config.catch_up_bytes_max()
+            || self.streams.incarnations(id).any(|it| it.window.is_overfull());
         let (latest, mut must_wait) = (ids.last().copied(), false);
         for id in ids {
-            let Some(stream) = self.streams.peek_mut(&id).filter(|it| it.has_undelivered()) else {
+            let Some(stream) = self.streams.peek_mut(&id).filter(|it| it.window.has_undelivered())
+            else {
                 continue;
             };
             if stream.is_replayed && Some(id) < begun {
@@ -41,15 +42,16 @@ impl Multicast {
                     stream.give_up_all();
                 }
                 self.deliver_stream(id, cx);
-                must_wait =
-                    Some(id) >= begun && self.streams.get(&id).is_some_and(Stream::has_undelivered);
+                must_wait = Some(id) >= begun
+                    && self.streams.get(&id).is_some_and(|it| it.window.has_undelivered());
             }
         }
     }
 
     /// Gives up a stream's missing packets, and delivers all others at once.
     pub(in crate::multicast) fn flush_stream(&mut self, id: StreamId, cx: &mut Cx<'_>) {
-        let open = self.streams.incarnations(id).filter(|it| it.id <= id && it.has_undelivered());
+        let open =
+            self.streams.incarnations(id).filter(|it| it.id <= id && it.window.has_undelivered());
         let open = open.map(|it| it.id).filter(|it| *it == id || self.keeps_order(id));
         for id in open.collect::<Vec<_>>() {
             self.resolve_start(id, u64::MAX, cx);

@@ -62,7 +62,7 @@ impl Multicast {
     /// budget.
     pub(crate) fn on_solicit(&mut self, from: &Peer, solicit: &Solicit, cx: &mut Cx<'_>) {
         cx.stats.solicits_received += 1;
-        self.gossip.on_loss();
+        self.repair.gossip.on_loss();
         if !cx.members.is_near(from.id) {
             // Its round trip decides for how long packets are held.
             cx.refresh_path(from.address);
@@ -80,7 +80,7 @@ impl Multicast {
         let reserve = if solicit.round == 0 { self.config.repair_bytes_per_round / 2 } else { 0 };
         let wanted = solicit.wanted.iter().cloned().flat_map(Range::rev);
         for sequence in wanted.take(RANGES_MAX * SOLICIT_PACKETS_MAX) {
-            let is_buffered = |it: &Stream| it.held(sequence).is_some();
+            let is_buffered = |it: &Stream| it.window.held(sequence).is_some();
             if self.streams.get(&solicit.stream).is_some_and(is_buffered) {
                 self.repair(from, solicit.stream, sequence, reserve, cx);
             }
@@ -94,8 +94,8 @@ impl Multicast {
         let (bytes, load) = (held.len(), held.load());
         let Some(stream) = self.streams.peek_mut(&id) else { return };
         // Old packets are not multicast: other receivers would take them for news.
-        let is_old =
-            stream.newest.quiet_rounds(round) > TAIL_ROUNDS || stream.held(sequence).is_none();
+        let is_old = stream.newest.quiet_rounds(round) > TAIL_ROUNDS
+            || stream.window.held(sequence).is_none();
         let has_multicast =
             matches!(self.config.dissemination, Dissemination::Multicast | Dissemination::Both);
         let key = PacketKey { stream: id, sequence, load };
@@ -103,14 +103,14 @@ impl Multicast {
             && !is_old
             && cx.members.is_near(to.id)
             && cx.members.is_widely_taken(&key);
-        let multicast_from = can_multicast.then_some(self.multicast_from);
-        match self.ledger.book(to.address, id, sequence, bytes, reserve, multicast_from) {
+        let multicast_from = can_multicast.then_some(self.repair.plan.multicast_threshold());
+        match self.repair.ledger.book(to.address, id, sequence, bytes, reserve, multicast_from) {
             Verdict::Unicast => {
-                stream.on_request(sequence, round);
+                stream.window.on_request(sequence, round);
                 cx.outbox.packets(id, Way::Repair(to.address), sequence, sequence + 1);
             }
             Verdict::Multicast => {
-                stream.on_request(sequence, round);
+                stream.window.on_request(sequence, round);
                 cx.stats.repairs_multicast += 1;
                 cx.outbox.packets(id, Way::RepairMulticast, sequence, sequence + 1);
             }
@@ -149,7 +149,7 @@ impl Multicast {
     /// `pulls` is set, and sends old ones that the peer lacks.
     fn compare(&mut self, from: &Peer, digest: &Digest, pulls: bool, cx: &mut Cx<'_>) {
         cx.stats.digests_received += 1;
-        self.peers.on_digest(from.id, from.address, digest.round, cx.now);
+        self.repair.peers.on_digest(from.id, from.address, digest.round, cx.now);
         self.compare_samples(from, digest, cx);
         for entry in &digest.entries {
             if pulls {
@@ -176,10 +176,10 @@ impl Multicast {
         let is_due = |held: HeldRef<'_>| ages.contains(&round.saturating_sub(held.round));
         let lags = |entry: &&Entry| {
             let Some(stream) = self.streams.get(&entry.stream) else { return false };
-            let beyond = core::iter::once(entry.high..stream.high());
+            let beyond = core::iter::once(entry.high..stream.window.high());
             let lacking = beyond.chain(entry.missing.iter().cloned());
             let (held, sieve) =
-                (lacking.flat_map(|range| stream.held_falling(range)), entry.sieve());
+                (lacking.flat_map(|range| stream.window.held_falling(range)), entry.sieve());
             let held = held.take(DIGEST_PACKETS_MAX);
             let mut meant = held.filter(|(sequence, held)| sieve.bears(*sequence, held.load()));
             meant.any(|(_, held)| is_due(held))
@@ -188,11 +188,11 @@ impl Multicast {
         let mut streams: Vec<StreamId> = lagging.collect();
         // Streams that the digest does not name are announced only if its sender lacks them.
         let misses_all = waits && digest.entries.len() < DIGEST_WHOLE;
-        let recent = round.saturating_sub(self.give_up_rounds);
+        let recent = round.saturating_sub(self.repair.plan.give_up_rounds());
         let is_listed = |id| digest.entries.iter().any(|entry| entry.stream == id);
         let is_news = |stream: &&Stream| {
             let is_active = is_cut_off && stream.active_round >= recent;
-            let mut all = stream.held_falling(0..stream.high());
+            let mut all = stream.window.held_falling(0..stream.window.high());
             let is_young = misses_all && all.any(|(_, held)| is_due(held));
             (is_active || is_young) && !is_listed(stream.id)
         };
@@ -244,31 +244,38 @@ impl Multicast {
                 false => Source::Bufferer,
             };
             let Entry { high, quiet, .. } = *entry;
-            let due = self.claims.add(id, high, quiet, source, cx.now, self.gap_wait);
+            let due = self.repair.claims.add(
+                id,
+                high,
+                quiet,
+                source,
+                cx.now,
+                self.repair.plan.gap_wait(),
+            );
             cx.timers.set_earlier(Timer::Solicit, due);
         }
         // Other members' digests offer the same packets. A congested member needs its budget for
         // the oldest ones.
         let is_delayed = self.streams.get(&id).is_some_and(|it| {
             it.upstream.delays(self.round)
-                || it.backs_off() && port.is_none() && !is_local(address, cx)
+                || it.window.backs_off() && port.is_none() && !is_local(address, cx)
         });
-        if self.peers.is_silent(address) || is_delayed || self.pace.is_recovering() {
+        if self.repair.peers.is_silent(address) || is_delayed || self.pace.is_recovering() {
             return;
         }
         let Some(stream) = self.streams.peek_mut(&id) else { return };
         stream.discover(entry.low, cx.now, self.round);
         let is_late = |hole: &Hole, asked| cx.now.since(asked) >= hole.answer_within;
         let due = |hole: &Hole| hole.asked.is_none_or(|asked| is_late(hole, asked));
-        let bytes = stream.packet_bytes().max(1);
-        let holes = stream.holes().range(..entry.high).rev();
+        let bytes = stream.arrivals.packet_bytes().max(1);
+        let holes = stream.window.holes().range(..entry.high).rev();
         let holes = holes.filter(|(at, hole)| **at >= entry.low || hole.is_kept);
         let wanted: Vec<u64> = holes
             .filter(|(sequence, hole)| due(hole) && has(**sequence, hole.load))
             .map(|(sequence, _)| *sequence)
-            .take(DIGEST_PACKETS_MAX.min(self.ledger.solicit_bytes() / bytes))
+            .take(DIGEST_PACKETS_MAX.min(self.repair.ledger.solicit_bytes() / bytes))
             .collect();
-        self.ledger.spend_solicit(wanted.len() * bytes);
+        self.repair.ledger.spend_solicit(wanted.len() * bytes);
         for sequence in &wanted {
             self.note_asked(id, *sequence, Some(address), cx);
         }
@@ -279,22 +286,22 @@ impl Multicast {
     /// One past the highest known sequence number of a stream, and the stream's data rate.
     pub(in crate::multicast) fn reach_of(&self, id: &StreamId) -> (u64, Load) {
         let idle = || (self.position(id).map_or(0, |position| position.next), Load::NONE);
-        self.streams.get(id).map_or_else(idle, |stream| (stream.high(), stream.load()))
+        self.streams.get(id).map_or_else(idle, |stream| (stream.window.high(), stream.load()))
     }
 
     /// Requests the newest packets that peers' digests advertise but that have not arrived. Returns
     /// when to check again.
     pub(in crate::multicast) fn solicit_claims(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
-        let mut claims = core::mem::take(&mut self.claims);
+        let mut claims = core::mem::take(&mut self.repair.claims);
         claims.postpone(cx.now, |id| self.expected_until(id, cx));
         let known = |id: &StreamId| self.reach_of(id).0;
-        let ttl = self.config.round * self.holding_rounds;
-        let silent = |address| self.peers.owes(address) / SILENT_AFTER;
+        let ttl = self.config.round * self.repair.plan.holding_rounds();
+        let silent = |address| self.repair.peers.owes(address) / SILENT_AFTER;
         let retry = (cx.paths.usual() / 4 * 5).max(self.config.solicit_retry);
         let (round, may_repeat) = (self.config.round, self.config.solicit_on_arrival);
         let waits = Waits { retry, round, ttl, may_repeat };
         let (asks, next) = claims.due(cx.now, waits, known, silent);
-        self.claims = claims;
+        self.repair.claims = claims;
         for Ask { stream, high, source } in asks {
             let (known, load) = self.reach_of(&stream);
             let sieve = self.sieve(&stream, cx);
@@ -337,11 +344,11 @@ impl Multicast {
         // First those above its highest number, then those below: the newest first.
         // While packets still reach it, the next ones are on their way.
         let is_flowing = self.config.solicit_on_arrival && u32::from(entry.quiet) < HINT_ROUNDS;
-        let beyond = core::iter::once(entry.high..stream.high()).filter(|_| !is_flowing);
+        let beyond = core::iter::once(entry.high..stream.window.high()).filter(|_| !is_flowing);
         let sieve = entry.sieve();
         let old: Vec<u64> = beyond
             .chain(entry.missing.iter().cloned())
-            .flat_map(|range| stream.held_falling(range))
+            .flat_map(|range| stream.window.held_falling(range))
             .filter(|(sequence, held)| {
                 let is_old = round.saturating_sub(held.round) >= idle;
                 is_old && sieve.bears(*sequence, held.load())
@@ -366,19 +373,21 @@ impl Multicast {
         crypto: &mut dyn Crypto,
         is_waiting: impl Fn(StreamId) -> bool,
     ) -> (Vec<Entry>, Option<StreamId>) {
-        let recent = self.round.saturating_sub(self.give_up_rounds);
+        let recent = self.round.saturating_sub(self.repair.plan.give_up_rounds());
         let mut active: Vec<&Stream> = match only {
             Some(ids) => ids.iter().filter_map(|id| self.streams.get(id)).collect(),
             None => self
                 .streams
                 .active()
-                .filter(|it| (it.active_round >= recent || it.has_holes()) && self.has_part(it))
+                .filter(|it| {
+                    (it.active_round >= recent || it.window.has_holes()) && self.has_part(it)
+                })
                 .collect(),
         };
         // The digest would overtake these streams' packets.
         active.retain(|stream| !is_waiting(stream.id));
         if only.is_none() {
-            let order = |stream: &&Stream| (core::cmp::Reverse(stream.arrived), stream.id);
+            let order = |stream: &&Stream| (core::cmp::Reverse(stream.arrivals.last()), stream.id);
             if active.len() > EXAMINED_MAX {
                 active.select_nth_unstable_by_key(EXAMINED_MAX, order);
                 active.truncate(EXAMINED_MAX);
@@ -408,23 +417,24 @@ impl Multicast {
             // this member. Then only the newest of them matters, however many there are.
             let hides_missing = self.pace.is_recovering()
                 || stream.upstream.delays(self.round)
-                || stream.backs_off();
+                || stream.window.backs_off();
             let examined = if hides_missing { 1 } else { usize::MAX };
-            let mut missing = ranges_of(stream.missing_falling().take(examined));
+            let mut missing = ranges_of(stream.window.missing_falling().take(examined));
             missing.truncate(capacity / 6);
             // Missing packets below the last range are left out, so nothing is offered there.
             let announced =
                 missing.last().filter(|_| missing.len() >= RANGES_MAX.min(capacity / 6));
             let mut low = stream
+                .window
                 .low(stream.id.sender == self.own)
                 .max(announced.map_or(0, |range| range.end));
             if hides_missing {
                 low = missing.drain(..).fold(low, |low, range| low.max(range.end));
             }
             let sample = self.sample(stream, crypto);
-            let share = stream.sieve().share();
+            let share = stream.sampling.sieve().share();
             let quiet = u8::try_from(stream.newest.quiet_rounds(self.round)).unwrap_or(u8::MAX);
-            let (stream, high) = (stream.id, stream.high());
+            let (stream, high) = (stream.id, stream.window.high());
             left = capacity.saturating_sub(missing.len() * 6);
             entries.push(Entry { stream, high, low: low.min(high), missing, sample, share, quiet });
         }

@@ -54,33 +54,34 @@ impl Multicast {
         let slept = u16::try_from(round.saturating_sub(self.round + 1)).unwrap_or(u16::MAX);
         if slept > 0 {
             for stream in self.streams.active_mut() {
-                stream.slept(slept);
+                stream.window.slept(slept);
             }
             // Bufferers that this member has asked lately hold packets for longer.
-            let was_in_order = self.catch_up.is_in_order(self.round);
+            let was_in_order = self.repair.catch_up.is_in_order(self.round);
             let longest = u32::from(self.config.give_up_rounds_max);
-            let held = if was_in_order { longest / 2 } else { self.give_up_rounds };
+            let held = if was_in_order { longest / 2 } else { self.repair.plan.give_up_rounds() };
             let is_held = u32::from(slept) <= held;
-            self.catch_up.in_order_until = if is_held { round.saturating_add(longest) } else { 0 };
+            self.repair.catch_up.in_order_until =
+                if is_held { round.saturating_add(longest) } else { 0 };
         }
     }
 
     /// Whether this process resumed from a brief pause within the last second.
     pub(in crate::multicast) fn has_just_slept(&self) -> bool {
         let left = u32::from(self.config.give_up_rounds_max).saturating_sub(WAKING_ROUNDS);
-        self.catch_up.is_in_order(self.round.saturating_add(left))
+        self.repair.catch_up.is_in_order(self.round.saturating_add(left))
     }
 
     /// Starts a round of recovery from congestion, limiting repair requests to `bytes`. Like a
     /// paused round, it does not count towards giving up on a packet.
     pub(in crate::multicast) fn recover(&mut self, bytes: usize, cx: &mut Cx<'_>) {
         let mut packet_bytes = 0;
-        for stream in self.streams.active_mut().filter(|stream| !stream.holes().is_empty()) {
-            stream.slept(1);
-            packet_bytes = packet_bytes.max(stream.packet_bytes());
+        for stream in self.streams.active_mut().filter(|stream| !stream.window.holes().is_empty()) {
+            stream.window.slept(1);
+            packet_bytes = packet_bytes.max(stream.arrivals.packet_bytes());
             cx.timers.set_earlier(Timer::Solicit, cx.now);
         }
-        self.ledger.limit_solicit(bytes.max(packet_bytes));
+        self.repair.ledger.limit_solicit(bytes.max(packet_bytes));
         // Other members are probably congested, too.
         self.hold_longer(|_| true);
     }
@@ -110,10 +111,10 @@ impl Multicast {
         let bytes = u128::from(rates.max().unwrap_or(0)) * self.config.round.as_millis() / 1_000;
         let fastest_bytes = usize::try_from(bytes).unwrap_or(usize::MAX);
         // A sender that has slowed down for its receivers still owes them what it has buffered.
-        let owed = if self.pace.receivers_lag() { self.buffered.bytes } else { 0 };
+        let owed = if self.pace.receivers_lag() { self.buffered.bytes() } else { 0 };
         Flow {
             fastest_bytes: fastest_bytes.max(owed / OWED_PARTS),
-            buffered_bytes: self.buffered.bytes,
+            buffered_bytes: self.buffered.bytes(),
         }
     }
 
@@ -121,17 +122,17 @@ impl Multicast {
     /// catching up, or if the peer may retry with backoff (`may_back_off`).
     pub(in crate::multicast) fn note_request(&mut self, solicit: &Solicit, may_back_off: bool) {
         let Some(stream) = self.streams.peek_mut(&solicit.stream) else { return };
-        let young = stream.low(false);
+        let young = stream.window.low(false);
         let old =
             solicit.wanted.iter().map(|range| range.end.min(young).saturating_sub(range.start));
         let packets = old.fold(0, u64::saturating_add);
-        let is_bulk =
-            packets >= BULK_PACKETS || packets * stream.packet_bytes() as u64 >= BULK_BYTES;
+        let is_bulk = packets >= BULK_PACKETS
+            || packets * stream.arrivals.packet_bytes() as u64 >= BULK_BYTES;
         if is_bulk || may_back_off && packets > 0 {
             stream.awaited_until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         }
         if is_bulk {
-            self.catch_up.served_until = stream.awaited_until;
+            self.repair.catch_up.served_until = stream.awaited_until;
         }
     }
 }

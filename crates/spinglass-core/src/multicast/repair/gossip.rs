@@ -28,14 +28,16 @@ pub fn as_heartbeat(draft: Draft) -> Draft {
 
 /// Whether a stream's newest packet has only heartbeats.
 pub(in crate::multicast) fn ends_in_heartbeat(stream: &Stream) -> bool {
-    let newest = stream.high().checked_sub(1).filter(|_| stream.id.topic.is_for_all());
-    newest.and_then(|it| stream.held(it)).filter(|it| it.first() == 0).is_some_and(|packet| {
-        let (mut assembler, mut has_news) = (Assembler::at_start(), false);
-        let parsed = assembler.push(Sequence(0), 0, &packet.content(), |message| {
-            has_news |= message.draft.headers.get(HEARTBEAT_HEADER).is_none();
-        });
-        parsed.is_ok() && !has_news && assembler.open_since().is_none()
-    })
+    let newest = stream.window.high().checked_sub(1).filter(|_| stream.id.topic.is_for_all());
+    newest.and_then(|it| stream.window.held(it)).filter(|it| it.first() == 0).is_some_and(
+        |packet| {
+            let (mut assembler, mut has_news) = (Assembler::at_start(), false);
+            let parsed = assembler.push(Sequence(0), 0, &packet.content(), |message| {
+                has_news |= message.draft.headers.get(HEARTBEAT_HEADER).is_none();
+            });
+            parsed.is_ok() && !has_news && assembler.open_since().is_none()
+        },
+    )
 }
 
 #[derive(Debug)]
@@ -74,19 +76,21 @@ impl Gossip {
 impl Multicast {
     /// Keeps this member alert for the time of a repair, because packets may go astray.
     pub(crate) fn alert(&mut self) {
-        self.gossip.timer = Trickle::RESET;
-        self.gossip.alert_rounds = self.gossip.alert_rounds.max(self.config.give_up_rounds_min);
+        self.repair.gossip.timer = Trickle::RESET;
+        self.repair.gossip.alert_rounds =
+            self.repair.gossip.alert_rounds.max(self.config.give_up_rounds_min);
     }
 
     /// Sends this round's digests, and the announcements of retained streams.
     pub(in crate::multicast) fn send_digests(&mut self, is_flooded: bool, cx: &mut Cx<'_>) {
         // Members build different trees until all know of a change.
         let revision = cx.members.revision() as u16;
-        let has_changed = core::mem::replace(&mut self.gossip.revision, revision) != revision;
-        if has_changed || is_flooded || self.streams.active().any(Stream::has_holes) {
+        let has_changed =
+            core::mem::replace(&mut self.repair.gossip.revision, revision) != revision;
+        if has_changed || is_flooded || self.streams.active().any(|it| it.window.has_holes()) {
             self.alert();
         }
-        let (is_quiet, gossip) = (self.gossip.is_quiet(), &mut self.gossip);
+        let (is_quiet, gossip) = (self.repair.gossip.is_quiet(), &mut self.repair.gossip);
         gossip.alert_rounds = gossip.alert_rounds.saturating_sub(1);
         let is_due = gossip.timer.on_round(&mut self.rng);
         let may_go_far = core::mem::take(&mut gossip.has_busy_stream) || !is_quiet;

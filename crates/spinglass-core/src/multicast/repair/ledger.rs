@@ -13,6 +13,8 @@ use crate::id::StreamId;
 /// and a multicast would cost every member. The larger the group and the loss, the more may
 /// coincide.
 pub(in crate::multicast) const MULTICAST_REQUESTS_MIN: u32 = 3;
+/// Maximum number of start position requests that a sender answers per round.
+const POSITIONS_PER_ROUND: u16 = 1024;
 
 /// This round's remaining byte budgets for sending and requesting repairs, and the packets already
 /// served.
@@ -23,6 +25,7 @@ pub(in crate::multicast) struct Ledger {
     /// initial amount.
     solicit_bytes: usize,
     solicit_budget: usize,
+    positions_left: u16,
     served: BTreeSet<(SocketAddr, StreamId, u64)>,
     /// How many members asked for a packet in this round.
     requests: BTreeMap<(StreamId, u64), Requests>,
@@ -65,10 +68,18 @@ impl Ledger {
     pub(in crate::multicast) fn begin_round(&mut self, repair_bytes: usize, solicit_bytes: usize) {
         (self.repair_bytes, self.solicit_bytes) = (repair_bytes, solicit_bytes);
         self.solicit_budget = solicit_bytes;
+        self.positions_left = POSITIONS_PER_ROUND;
         self.served.clear();
         self.requests.clear();
         self.contention =
             self.contention.take().filter(|it| it.has_refused).map(|_| Box::default());
+    }
+
+    /// Returns whether this round's budget has room to tell a subscriber where a stream starts.
+    pub(in crate::multicast) const fn book_position(&mut self) -> bool {
+        let Some(left) = self.positions_left.checked_sub(1) else { return false };
+        self.positions_left = left;
+        true
     }
 
     /// Returns the bytes of missing packets that may still be requested in this round.

@@ -26,7 +26,7 @@ impl Patience {
 
 impl Multicast {
     pub(in crate::multicast) fn patience(&self) -> Patience {
-        let attempts = self.give_up_rounds;
+        let attempts = self.repair.plan.give_up_rounds();
         let rounds_max = attempts.max(self.config.give_up_rounds_max.into());
         Patience { attempts, round: self.config.round, rounds_max }
     }

@@ -94,7 +94,7 @@ impl Multicast {
         let is_resent = stream.upstream.resends(self.round);
         let deferral = if is_resent { 2 * timeout + self.config.round } else { Duration::ZERO };
         let is_admitted = |sequence: &u64| {
-            let Some(hole) = stream.hole_mut(*sequence) else { return true };
+            let Some(hole) = stream.window.hole_mut(*sequence) else { return true };
             let (backoff, age) = (&mut hole.backoff, cx.now.since(hole.since));
             // A request may also go to members of the region: the first one asked may be dead.
             if is_near && backoff.last == cx.now {

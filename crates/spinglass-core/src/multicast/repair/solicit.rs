@@ -43,7 +43,7 @@ const SOLICIT_PAUSE: Duration = Duration::from_millis(1);
 impl Multicast {
     /// Whether a packet is known to exist, but has not arrived.
     pub(crate) fn is_missing(&self, stream: &StreamId, sequence: u64) -> bool {
-        self.streams.get(stream).is_some_and(|stream| stream.holes().contains_key(&sequence))
+        self.streams.get(stream).is_some_and(|stream| stream.window.holes().contains_key(&sequence))
     }
 
     /// Whether any packet of a request has not arrived yet.
@@ -61,7 +61,7 @@ impl Multicast {
         cx: &mut Cx<'_>,
     ) {
         if self.config.solicit_on_arrival && advance > 1 && self.streams.contains(&id) {
-            cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
+            cx.timers.set_earlier(Timer::Solicit, cx.now + self.repair.plan.gap_wait());
         }
     }
 
@@ -89,7 +89,7 @@ impl Multicast {
             }
             return;
         }
-        let holed = |stream: &&Stream| !stream.holes().is_empty();
+        let holed = |stream: &&Stream| !stream.window.holes().is_empty();
         let mut streams: Vec<&Stream> = self.streams.active().filter(holed).collect();
         if self.pace.is_polled() {
             // The budget may not last for all streams. The most overdue go first, in random order
@@ -97,7 +97,7 @@ impl Multicast {
             let drawn = self.rng.index(streams.len());
             streams.rotate_left(drawn);
             let period = |hole: &Hole| hole.since_round / u32::from(self.config.give_up_rounds_min);
-            streams.sort_by_key(|stream| stream.holes().values().next().map(period));
+            streams.sort_by_key(|stream| stream.window.holes().values().next().map(period));
         }
         // A stream that is too fast for its path must not use up the budget of the others.
         streams.sort_by_key(|stream| stream.upstream.drops(self.round));
@@ -115,14 +115,14 @@ impl Multicast {
     /// due.
     fn solicit_holes(&mut self, id: StreamId, cx: &mut Cx<'_>) -> Option<Instant> {
         let stream = self.streams.get(&id)?;
-        let (load, packet_bytes) = (stream.load(), stream.packet_bytes().max(1));
+        let (load, packet_bytes) = (stream.load(), stream.arrivals.packet_bytes().max(1));
         let is_delayed = stream.upstream.delays(self.round);
-        let limit = (self.request_limit.left as usize).div_ceil(packet_bytes);
-        let capacity = self.ledger.solicit_bytes() / packet_bytes;
+        let limit = (self.repair.request_limit.left as usize).div_ceil(packet_bytes);
+        let capacity = self.repair.ledger.solicit_bytes() / packet_bytes;
         // Other streams must not take all of the limit while this one's delivery is held up.
         let is_due =
             |hole: &Hole| hole.asked.is_none_or(|at| at + self.retry_after(hole) <= cx.now);
-        let least = stream.holes().values().next().is_some_and(is_due).into();
+        let least = stream.window.holes().values().next().is_some_and(is_due).into();
         let (due, mut next) = self.due_holes(stream, capacity, limit.max(least), cx.now);
         let is_recovering = self.is_congested(stream);
         let is_young = |hole: &Hole| {
@@ -134,13 +134,13 @@ impl Multicast {
         // Few members wait for another answer, so a repeated request goes to two at once. If the
         // loss is low, two more go to one member each first: the member asked before may have
         // lacked the packet, too, and both of two may answer.
-        let is_patient = self.loss.ppm > 0 && self.loss.is_little();
+        let is_patient = self.repair.loss.ppm > 0 && self.repair.loss.is_little();
         let alone = if is_patient { TRIES_ALONE } else { 0 };
         let is_late = |hole: &Hole| hole.tries > alone && !is_recovering && !is_delayed;
         let again: Vec<_> = young.iter().filter(|(_, hole)| is_late(hole)).copied().collect();
-        self.ledger.spend_solicit((due.len() + again.len()) * packet_bytes);
+        self.repair.ledger.spend_solicit((due.len() + again.len()) * packet_bytes);
         let limited = due.iter().filter(|(_, hole)| is_delayed || hole.backoff.is_next());
-        self.request_limit.spend(limited.count() * packet_bytes);
+        self.repair.request_limit.spend(limited.count() * packet_bytes);
         // A member sends no more than its budget, which others want some of, too.
         let per_request = self.config.repair_bytes_per_round / 2 / packet_bytes;
         let per_request = per_request.clamp(1, SOLICIT_PACKETS_MAX);
@@ -239,22 +239,23 @@ impl Multicast {
         let capacity = if is_delayed { capacity.min(limit) } else { capacity };
         let mut due = Vec::new();
         let mut next: Option<Instant> = None;
-        let is_bulk = stream.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
+        let is_bulk = stream.window.holes().len() > capacity.max(SOLICIT_PACKETS_MAX);
         // The oldest packets are about to be released then, and this member may soon sleep again.
         let has_slept = self.has_just_slept();
         // Behind a full path, new losses may use up each round's limit. But the oldest packets may
         // be gone, so both ends take turns.
         let is_in_order = self.is_congested(stream)
             || is_delayed && self.round.is_multiple_of(2)
-            || stream.backs_off()
+            || stream.window.backs_off()
             || has_slept
-            || is_bulk && self.catch_up.is_in_order(self.round);
+            || is_bulk && self.repair.catch_up.is_in_order(self.round);
         let is_spaced = self.pace.is_recovering() || self.pace.is_polled() && !is_in_order;
         let at_once = if is_spaced { SOLICIT_PACKETS_MAX } else { usize::MAX };
-        let mut holes = stream.holes().iter();
+        let mut holes = stream.window.holes().iter();
         let holes =
             core::iter::from_fn(|| if is_in_order { holes.next() } else { holes.next_back() });
-        let gap_wait = self.gap_wait * if is_delayed && !has_slept { QUEUED_WAITS } else { 1 };
+        let gap_wait =
+            self.repair.plan.gap_wait() * if is_delayed && !has_slept { QUEUED_WAITS } else { 1 };
         for (sequence, hole) in holes.take(HOLES_SCANNED) {
             let at = match hole.asked {
                 None => hole.since + gap_wait,
@@ -297,7 +298,7 @@ impl Multicast {
         let now = cx.now;
         let within = whom.map_or(self.config.round, |whom| self.answer_within(whom, cx));
         let stream = self.streams.get_mut(&id);
-        let Some(hole) = stream.and_then(|stream| stream.hole_mut(sequence)) else {
+        let Some(hole) = stream.and_then(|stream| stream.window.hole_mut(sequence)) else {
             return now + within;
         };
         hole.first = match (hole.first, whom) {
@@ -330,7 +331,7 @@ impl Multicast {
             Some(key) => members.may_take_packet(address, &key),
             None => true,
         };
-        let peer = self.peers.choose(cx.now, self.config.round, may_have, &mut self.rng);
+        let peer = self.repair.peers.choose(cx.now, self.config.round, may_have, &mut self.rng);
         let (to, round) = match peer {
             Some(peer) => {
                 (peer.address, self.round_there(peer.address, peer.round, peer.last_seen, cx))
@@ -396,7 +397,9 @@ impl Multicast {
         keepers.retain(|keeper| *keeper != own && Some(*keeper) != spared);
         let drawn = self.rng.index(keepers.len());
         keepers.rotate_left(drawn);
-        keepers.into_iter().min_by_key(|keeper| (self.peers.is_silent(*keeper), load(keeper)))
+        keepers
+            .into_iter()
+            .min_by_key(|keeper| (self.repair.peers.is_silent(*keeper), load(keeper)))
     }
 
     /// Estimates the round that `to` will be in when a request reaches it, from its digest of
@@ -420,7 +423,7 @@ impl Multicast {
     /// Estimates the gossip round that the partner at `address` will be in when a request reaches
     /// it; 0 if unknown.
     fn round_at(&self, address: SocketAddr, cx: &Cx<'_>) -> u32 {
-        let peer = self.peers.find(address);
+        let peer = self.repair.peers.find(address);
         peer.map_or(0, |peer| self.round_there(address, peer.round, peer.last_seen, cx))
     }
 
@@ -444,11 +447,11 @@ impl Multicast {
         if wanted.is_empty() {
             return;
         }
-        if self.peers.is_silent(to) && self.config.solicit_on_arrival {
+        if self.repair.peers.is_silent(to) && self.config.solicit_on_arrival {
             // It may be farther away than expected, and refuse the requests as late.
             cx.refresh_path(to);
         }
-        self.peers.asked(to);
+        self.repair.peers.asked(to);
         // Queues spoil the estimates of others' rounds.
         let round = if self.pace.is_recovering() { 0 } else { round };
         let solicit = Solicit { round, stream, wanted };
@@ -478,7 +481,7 @@ impl Multicast {
     pub(in crate::multicast) fn note_answer(&mut self, from: MemberId, cx: &Cx<'_>) {
         let address = cx.members.address_of(from);
         if let Some(address) = address {
-            self.peers.answered(address);
+            self.repair.peers.answered(address);
         }
     }
 }

@@ -134,7 +134,7 @@ fn waits_for_path(id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> bool {
 impl Multicast {
     /// Returns how many streams fit in one digest if none has missing packets.
     fn digest_streams(&self) -> usize {
-        (self.packet_bytes / ENTRY_BYTES_MAX).clamp(DIGEST_STREAMS_MIN, DIGEST_STREAMS_MAX)
+        (self.capacity.packet_bytes / ENTRY_BYTES_MAX).clamp(DIGEST_STREAMS_MIN, DIGEST_STREAMS_MAX)
     }
 
     /// Number of streams per datagram of batched announcements, leaving space for this member's
@@ -149,9 +149,9 @@ impl Multicast {
         let Some(stream) = self.streams.get(&id) else { return };
         let is_heartbeat = ends_in_heartbeat(stream);
         if !is_heartbeat {
-            self.gossip.on_news(!stream.tail.was_announced());
+            self.repair.gossip.on_news(!stream.tail.was_announced());
         }
-        if self.config.tail_wait.is_zero() || is_heartbeat && self.gossip.is_quiet() {
+        if self.config.tail_wait.is_zero() || is_heartbeat && self.repair.gossip.is_quiet() {
             return;
         }
         let due = cx.now + self.quiet_after(stream);
@@ -160,9 +160,11 @@ impl Multicast {
         stream.tail = Tail { since: cx.now, turn: 0, is_repeated: false, ..stream.tail };
         // An entry that is due too early is moved when its time comes, not for each packet.
         if was_announced || stream.tail.due.is_none_or(|former| former > due) {
-            self.tails.schedule(stream, due, true);
+            self.repair.tails.schedule(stream, due, true);
             cx.timers.set_earlier(Timer::Tail, due);
-        } else if self.tails.quick.len() == 1 && self.tails.quick.iter().all(|it| it.1 == id) {
+        } else if self.repair.tails.quick.len() == 1
+            && self.repair.tails.quick.iter().all(|it| it.1 == id)
+        {
             // With only one stream the timer moves on, so that steady packets wake nobody.
             cx.timers.set(Timer::Tail, due);
         }
@@ -178,7 +180,7 @@ impl Multicast {
         stream.tail.is_repeated = true;
         if stream.tail.is_done() || stream.tail.turn >= QUICK_TURNS {
             (stream.tail.since, stream.tail.turn) = (now, QUICK_TURNS - 1);
-            self.tails.schedule(stream, now, false);
+            self.repair.tails.schedule(stream, now, false);
         }
     }
 
@@ -189,8 +191,8 @@ impl Multicast {
         stream.is_narrow()
             || self.config.dissemination == Dissemination::Trees
                 && stream.load().bytes_per_second() > LIGHT_RATE
-                && stream.pause <= self.config.round
-                && self.loss.is_little()
+                && stream.arrivals.pause() <= self.config.round
+                && self.repair.loss.is_little()
     }
 
     /// Returns how long a stream must be idle before its last packet is announced. The wait is
@@ -203,8 +205,13 @@ impl Multicast {
             return wait.max(round);
         }
         let is_light = stream.load().bytes_per_second() <= LIGHT_RATE;
-        let is_regular = is_light && stream.pause <= round / 2 && self.loss.is_little();
-        if is_regular || self.is_flowing(stream) { wait.max(stream.pause / 2 * 3) } else { wait }
+        let is_regular =
+            is_light && stream.arrivals.pause() <= round / 2 && self.repair.loss.is_little();
+        if is_regular || self.is_flowing(stream) {
+            wait.max(stream.arrivals.pause() / 2 * 3)
+        } else {
+            wait
+        }
     }
 
     /// When announcement number `turn` of a stream's last packet is due; `None` after the final
@@ -220,34 +227,34 @@ impl Multicast {
     /// Sends the due announcements of streams that have just gone quiet, deferring those over
     /// budget to the next round.
     pub(crate) fn on_tail_due(&mut self, cx: &mut Cx<'_>) {
-        while let Some((due, id)) = pop_due(&mut self.tails.quick, cx.now) {
+        while let Some((due, id)) = pop_due(&mut self.repair.tails.quick, cx.now) {
             let Some(recipients) = self.recipients(id, due, cx) else { continue };
-            if recipients.len() <= self.tails.singles_left as usize {
+            if recipients.len() <= self.repair.tails.singles_left as usize {
                 for to in recipients {
                     self.announce(to, id, cx);
                 }
                 self.end_turn(id, cx);
             } else if let Some(stream) = self.streams.peek_mut(&id) {
-                self.tails.schedule(stream, cx.now, false);
+                self.repair.tails.schedule(stream, cx.now, false);
             }
         }
-        if let Some(it) = self.tails.quick.first() {
+        if let Some(it) = self.repair.tails.quick.first() {
             cx.timers.set_earlier(Timer::Tail, it.0);
         }
     }
 
     /// Sends this round's batched announcements of quiet streams' last packets, one per stream.
     pub(in crate::multicast) fn announce_tails(&mut self, cx: &mut Cx<'_>) {
-        let recent = self.round.saturating_sub(self.give_up_rounds);
+        let recent = self.round.saturating_sub(self.repair.plan.give_up_rounds());
         let is_listed = |it: &&Stream| it.active_round >= recent && self.has_part(it);
         let is_crowded = self.streams.active().filter(is_listed).count() > self.digest_streams();
-        if is_crowded || self.gossip.has_slowed() || !self.loss.is_little() {
-            self.tails.unlisted_round = self.round;
+        if is_crowded || self.repair.gossip.has_slowed() || !self.repair.loss.is_little() {
+            self.repair.tails.unlisted_round = self.round;
         }
         if self.config.tail_wait.is_zero() {
             return;
         }
-        let due = core::iter::from_fn(|| pop_due(&mut self.tails.batched, cx.now));
+        let due = core::iter::from_fn(|| pop_due(&mut self.repair.tails.batched, cx.now));
         let due: Vec<_> = due.take(BATCHED_PER_ROUND).collect();
         let mut pages = BTreeMap::<SocketAddr, Vec<StreamId>>::new();
         for (due, id) in due {
@@ -276,21 +283,23 @@ impl Multicast {
         let stream = self.streams.get(&id).filter(|stream| stream.tail.due == Some(due))?;
         let Tail { turn, is_repeated, .. } = stream.tail;
         if let Some(due) = self.due_of(stream, turn).filter(|due| *due > cx.now && turn == 0) {
-            self.tails.schedule(self.streams.peek_mut(&id)?, due, true);
+            self.repair.tails.schedule(self.streams.peek_mut(&id)?, due, true);
             cx.timers.set_earlier(Timer::Tail, due);
             return None;
         }
-        let is_listed = self.tails.unlisted_round < stream.newest.round();
+        let is_listed = self.repair.tails.unlisted_round < stream.newest.round();
         if turn >= QUICK_TURNS && is_listed && !is_repeated {
             return Some(Vec::new());
         }
         let (newest, shape) =
-            (stream.key(stream.high().saturating_sub(1)), self.config.tree_shape());
+            (stream.key(stream.window.high().saturating_sub(1)), self.config.tree_shape());
         let near = cx.members.rotation(&newest, turn.into(), shape);
         // A quiet member spares links the first of the quick turns, and the first of the late ones.
-        let goes_far = !self.gossip.is_quiet() || is_repeated || !turn.is_multiple_of(QUICK_TURNS);
-        let far = goes_far
-            .then(|| cx.members.far_rotation(&newest, turn.into(), shape, self.gossip.is_quiet()));
+        let goes_far =
+            !self.repair.gossip.is_quiet() || is_repeated || !turn.is_multiple_of(QUICK_TURNS);
+        let far = goes_far.then(|| {
+            cx.members.far_rotation(&newest, turn.into(), shape, self.repair.gossip.is_quiet())
+        });
         let all = near.into_iter().chain(far.into_iter().flatten());
         // The sender lacks nothing, and only answers if it has more. Late turns suffice for that.
         let sender = cx.members.address_of(id.sender);
@@ -300,7 +309,7 @@ impl Multicast {
 
     fn end_turn(&mut self, id: StreamId, cx: &mut Cx<'_>) {
         let Some(stream) = self.streams.get(&id) else { return };
-        let is_clean = self.loss.is_little() || self.gossip.is_quiet();
+        let is_clean = self.repair.loss.is_little() || self.repair.gossip.is_quiet();
         let quick = if is_clean { QUICK_TURNS_MIN } else { QUICK_TURNS };
         let turn = stream.tail.turn + 1;
         let turn = if turn < quick { turn } else { turn.max(QUICK_TURNS) };
@@ -309,7 +318,7 @@ impl Multicast {
         let Some(stream) = self.streams.peek_mut(&id) else { return };
         (stream.tail.turn, stream.tail.due) = (turn, None);
         let Some(due) = due else { return };
-        self.tails.schedule(stream, due, turn < QUICK_TURNS);
+        self.repair.tails.schedule(stream, due, turn < QUICK_TURNS);
         if turn < QUICK_TURNS {
             cx.timers.set_earlier(Timer::Tail, due);
         }
@@ -320,7 +329,7 @@ impl Multicast {
         if self.config.tail_wait.is_zero() {
             return;
         }
-        let cursor = self.tails.retained_cursor;
+        let cursor = self.repair.tails.retained_cursor;
         let first = self.streams.dormant_after(None).take_while(|it| Some(it.id) <= cursor);
         let (mut page, mut over) = (Vec::new(), Vec::new());
         for stream in self.streams.dormant_after(cursor).chain(first).take(EXAMINED_MAX) {
@@ -328,8 +337,8 @@ impl Multicast {
                 break;
             }
             let id = stream.id;
-            self.tails.retained_cursor = Some(id);
-            if stream.is_empty() && is_over(&id, cx) {
+            self.repair.tails.retained_cursor = Some(id);
+            if stream.window.is_empty() && is_over(&id, cx) {
                 over.push(id);
             }
             // Members forget the streams of a sender that is gone, and would deliver them again.
@@ -362,8 +371,8 @@ impl Multicast {
             let positions = self.idle.as_ref()?.positions.after(cursor).take(EXAMINED_MAX);
             positions.map(|(id, _)| id).find(is_polled)
         };
-        let idle = next(self.tails.poll_cursor).or_else(|| next(None));
-        self.tails.poll_cursor = idle;
+        let idle = next(self.repair.tails.poll_cursor).or_else(|| next(None));
+        self.repair.tails.poll_cursor = idle;
         for id in stream
             .into_iter()
             .chain(idle)
@@ -408,8 +417,8 @@ impl Multicast {
         stream: StreamId,
         cx: &mut Cx<'_>,
     ) {
-        if self.tails.singles_left > 0 && !waits_for_path(stream, to, cx) {
-            self.tails.singles_left -= 1;
+        if self.repair.tails.singles_left > 0 && !waits_for_path(stream, to, cx) {
+            self.repair.tails.singles_left -= 1;
             cx.outbox.later(to, Content::Tail(stream));
         }
     }

@@ -2,6 +2,7 @@
 
 use alloc::vec::Vec;
 
+use super::buffered::Victim;
 use crate::id::StreamId;
 use crate::multicast::Multicast;
 use crate::multicast::repair::catch_up::BACKLOG_BYTES;
@@ -17,10 +18,10 @@ impl Multicast {
     /// Evicts packets of idle streams until the buffers shrink to `target` bytes. Packets retained
     /// for later subscribers go last; they have a separate limit, which a burst may exceed.
     fn release_quiet(&mut self, target: usize) {
-        let mut excess = self.buffered.bytes - target;
+        let mut excess = self.buffered.bytes() - target;
         let is_quiet = |it: &&Stream| {
             it.newest.quiet_rounds(self.round) > self.config.idle_rounds.into()
-                && !it.has_holes()
+                && !it.window.has_holes()
                 && it.awaited_until < self.round
         };
         let (dormant, active) = (self.streams.dormant(), self.streams.active().filter(is_quiet));
@@ -33,27 +34,26 @@ impl Multicast {
             if excess == 0 {
                 break;
             }
-            let bytes = stream.all_held().bytes;
+            let bytes = stream.window.all_held().bytes;
             if bytes > 0 {
                 chosen.push(stream.id);
             }
             excess = excess.saturating_sub(bytes);
         }
         if excess > 0 {
-            self.exhausted_round = self.round;
+            self.buffered.set_exhausted(Victim::Quiet, self.round);
         }
         for id in chosen {
             let is_retained = self.streams.get(&id).is_some_and(|it| it.newest.is_retained());
             self.limit_stats_mut().retained_dropped += u64::from(is_retained);
             let Some(stream) = self.streams.get_mut(&id) else { continue };
-            while self.buffered.bytes > target {
+            while self.buffered.bytes() > target {
                 let pool = &mut self.runs.get_or_insert_default().pool;
-                let released = stream.release_oldest(self.buffered.bytes - target, pool);
+                let released = stream.window.release_oldest(self.buffered.bytes() - target, pool);
                 if released.packets == 0 {
                     break;
                 }
-                self.buffered.packets -= released.packets;
-                self.buffered.bytes -= released.bytes;
+                self.buffered.remove(released);
             }
         }
     }
@@ -62,19 +62,20 @@ impl Multicast {
     /// bytes. Otherwise a stream that has slowed down would leave no space for the others.
     fn release_largest(&mut self, target: usize) {
         let is_old = |it: &Stream| {
-            it.oldest_round().is_some_and(|came| self.round.saturating_sub(came) >= SHORT_ROUNDS)
+            it.window
+                .oldest_round()
+                .is_some_and(|came| self.round.saturating_sub(came) >= SHORT_ROUNDS)
         };
         let streams = self.streams.active_mut().filter(|it| !it.newest.is_retained());
-        if let Some(stream) = streams.max_by_key(|it| it.held_bytes()) {
-            while self.buffered.bytes > target && is_old(stream) {
+        if let Some(stream) = streams.max_by_key(|it| it.window.held_bytes()) {
+            while self.buffered.bytes() > target && is_old(stream) {
                 let pool = &mut self.runs.get_or_insert_default().pool;
-                let released = stream.release_oldest(self.buffered.bytes - target, pool);
-                self.buffered.packets -= released.packets;
-                self.buffered.bytes -= released.bytes;
+                let released = stream.window.release_oldest(self.buffered.bytes() - target, pool);
+                self.buffered.remove(released);
             }
         }
-        if self.buffered.bytes > target {
-            self.balanced_round = self.round;
+        if self.buffered.bytes() > target {
+            self.buffered.set_exhausted(Victim::Largest, self.round);
         }
     }
 
@@ -84,46 +85,52 @@ impl Multicast {
         let most = self.config.catch_up_bytes_max();
         let usual = match self.pace.receivers_lag() {
             true => most,
-            false => self.catch_up.buffer_bytes(&self.config),
+            false => self.repair.catch_up.buffer_bytes(&self.config),
         };
-        if self.buffered.bytes > usual && self.exhausted_round != self.round {
+        if self.buffered.bytes() > usual && !self.buffered.is_exhausted(Victim::Quiet, self.round) {
             self.release_quiet(usual - usual / 16);
         }
-        if self.buffered.bytes > usual
-            && self.balanced_round != self.round
-            && self.streams.get(&id).is_some_and(|it| it.held_bytes() < self.buffered.bytes / 2)
+        if self.buffered.bytes() > usual
+            && !self.buffered.is_exhausted(Victim::Largest, self.round)
+            && self
+                .streams
+                .get(&id)
+                .is_some_and(|it| it.window.held_bytes() < self.buffered.bytes() / 2)
         {
             self.release_largest(usual - usual / 64);
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        while self.buffered.bytes > usual || stream.is_over_window() {
+        while self.buffered.bytes() > usual || stream.window.is_overfull() {
             let young = SHORT_ROUNDS.min(self.config.idle_rounds.into());
-            if stream.oldest_round().is_some_and(|came| self.round.saturating_sub(came) < young) {
+            if stream
+                .window
+                .oldest_round()
+                .is_some_and(|came| self.round.saturating_sub(came) < young)
+            {
                 // A backlog must not displace packets that may still be waiting to leave.
-                let has_capacity = self.buffered.bytes <= most && !stream.is_over_window();
-                if self.catch_up.has_backlog && has_capacity {
+                let has_capacity = self.buffered.bytes() <= most && !stream.window.is_overfull();
+                if self.repair.catch_up.has_backlog && has_capacity {
                     break;
                 }
                 self.pace.overload.shortened(now);
-                if has_capacity && stream.oldest_round() == Some(self.round) {
+                if has_capacity && stream.window.oldest_round() == Some(self.round) {
                     break;
                 }
             }
-            let excess = self.buffered.bytes.saturating_sub(usual);
+            let excess = self.buffered.bytes().saturating_sub(usual);
             let pool = &mut self.runs.get_or_insert_default().pool;
-            let released = stream.release_oldest(excess, pool);
+            let released = stream.window.release_oldest(excess, pool);
             if released.packets == 0 {
                 // Everything held waits for a hole. Without room to catch up, it is reported as a
                 // gap when the batch is delivered.
-                self.catch_up.has_backlog = true;
-                if self.buffered.bytes > most || stream.is_over_window() {
-                    stream.give_up_first();
+                self.repair.catch_up.has_backlog = true;
+                if self.buffered.bytes() > most || stream.window.is_overfull() {
+                    stream.window.give_up_first();
                     stream.credit = BACKLOG_BYTES;
                 }
                 break;
             }
-            self.buffered.packets -= released.packets;
-            self.buffered.bytes -= released.bytes;
+            self.buffered.remove(released);
         }
     }
 }

@@ -249,7 +249,7 @@ impl Multicast {
     /// Sets which of this member's future messages on a topic are retained for later subscribers.
     pub(crate) fn keep(&mut self, topic: TopicId, keep: Keep) {
         for name in [topic.plain(), topic.for_all()] {
-            self.configure(name, |settings| settings.keep = keep);
+            self.senders.configure(name, |settings| settings.keep = keep);
         }
     }
 
@@ -324,15 +324,16 @@ impl Multicast {
     fn let_go(&mut self) {
         let (round, capacity) = (self.round, self.config.buffer_bytes_max / QUIET_ONE_IN);
         let is_due = round.is_multiple_of(PLAN_ROUNDS) || self.streams.dormant_bytes() > capacity;
-        if !is_due || self.buffered.bytes <= capacity {
+        if !is_due || self.buffered.bytes() <= capacity {
             return;
         }
         let is_quiet = |it: &&Stream| {
-            it.newest.quiet_rounds(round) > self.give_up_rounds && it.newest.kept(round) > 0
+            it.newest.quiet_rounds(round) > self.repair.plan.give_up_rounds()
+                && it.newest.kept(round) > 0
         };
         let mut active: Vec<&Stream> = self.streams.active().filter(is_quiet).collect();
-        active.sort_by_key(|stream| stream.arrived);
-        let bytes = active.iter().map(|stream| stream.all_held().bytes).sum::<usize>();
+        active.sort_by_key(|stream| stream.arrivals.last());
+        let bytes = active.iter().map(|stream| stream.window.all_held().bytes).sum::<usize>();
         let mut excess = (self.streams.dormant_bytes() + bytes).saturating_sub(capacity);
         let is_last = |it: &&Stream| it.class == Class::Internal && it.newest.is_retained();
         let quiet = self.streams.dormant().chain(active.iter().copied());
@@ -341,7 +342,7 @@ impl Multicast {
             if excess == 0 {
                 break;
             }
-            let bytes = stream.all_held().bytes;
+            let bytes = stream.window.all_held().bytes;
             if bytes > 0 {
                 chosen.push(stream.id);
             }
@@ -355,10 +356,9 @@ impl Multicast {
             }
             // The stream stays, so that a later subscriber gets a gap.
             let pool = &mut self.runs.get_or_insert_default().pool;
-            let all = core::iter::repeat_with(|| stream.release_oldest(usize::MAX, pool));
+            let all = core::iter::repeat_with(|| stream.window.release_oldest(usize::MAX, pool));
             for released in all.take_while(|released| released.packets > 0) {
-                self.buffered.packets -= released.packets;
-                self.buffered.bytes -= released.bytes;
+                self.buffered.remove(released);
             }
             self.limit_stats_mut().retained_dropped += 1;
         }
@@ -368,7 +368,7 @@ impl Multicast {
     /// digests or else from the previous packet.
     pub(in crate::multicast) fn age_repaired(&self, id: &StreamId) -> u32 {
         let known = || self.streams.get(id).map(|stream| stream.newest.age_of_next(self.round));
-        self.claims.quiet_of(id).map(u32::from).or_else(known).unwrap_or(0)
+        self.repair.claims.quiet_of(id).map(u32::from).or_else(known).unwrap_or(0)
     }
 }
 

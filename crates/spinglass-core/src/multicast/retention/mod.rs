@@ -1,5 +1,6 @@
 //! The packets that a member holds, and for how long.
 
+pub(super) mod buffered;
 pub(super) mod eviction;
 pub(super) mod held;
 pub(super) mod held_runs;

@@ -11,7 +11,6 @@ use super::keep::{NOTHING, TAIL_ROUNDS};
 use crate::event::Event;
 use crate::id::{Sequence, StreamId, TopicId};
 use crate::multicast::format::framing::Assembler;
-use crate::multicast::streams::stream::Stream;
 use crate::multicast::subscription::start::StartPoint;
 use crate::multicast::{Cx, Multicast};
 use crate::timer::Timer;
@@ -38,14 +37,18 @@ impl Multicast {
         for id in self.streams_of_others(Some(topic)) {
             let Some(stream) = self.streams.get_mut(&id) else { continue };
             let Some(assembler) = stream.assembler.as_mut().map(core::mem::take) else { continue };
-            let next = stream.next();
+            let next = stream.window.next();
             stream.suspended.get_or_insert_with(|| Box::new(Suspended { next, assembler }));
-            let until = Sequence(next.max(stream.deliver_from.min(stream.high())));
+            let until = Sequence(next.max(stream.deliver_from.min(stream.window.high())));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
             (stream.deliver_from, stream.begins, stream.is_replayed) = (0, true, true);
-            stream.owed_from = if stream.is_raised() { u64::MAX } else { until.0 };
-            stream.rewind(stream.kept_from(self.round).min(stream.low(false)), cx.now, self.round);
-            if stream.is_outdated() {
+            stream.owed_from = if stream.sampling.is_raised() { u64::MAX } else { until.0 };
+            stream.rewind(
+                stream.kept_from(self.round).min(stream.window.low(false)),
+                cx.now,
+                self.round,
+            );
+            if stream.sampling.is_outdated() {
                 stream.discover_until_round.get_or_insert(self.round + REFRESH_ROUNDS);
                 stream.active_round = stream.active_round.max(self.round);
             }
@@ -58,7 +61,7 @@ impl Multicast {
     /// newer packets.
     pub(in crate::multicast) fn refresh_replays(&mut self, cx: &mut Cx<'_>) {
         let waiting = self.streams.active().filter(|it| it.discover_until_round.is_some());
-        let outdated = waiting.filter(|it| it.is_outdated()).map(|it| it.id);
+        let outdated = waiting.filter(|it| it.sampling.is_outdated()).map(|it| it.id);
         for id in outdated.collect::<Vec<_>>() {
             if let Some(sender) = cx.members.address_of(id.sender) {
                 self.announce(sender, id, cx);
@@ -77,19 +80,19 @@ impl Multicast {
         let PacketHeader { stream: id, sequence: Sequence(sequence), recent, kept, .. } = *header;
         let is_buffered = self.is_buffered(id.topic, cx);
         let wants_kept = self.wants_kept(id.topic, cx);
-        let quiet = self.claims.quiet_of(&id).filter(|_| is_repair);
+        let quiet = self.repair.claims.quiet_of(&id).filter(|_| is_repair);
         let is_old = quiet.is_some_and(|quiet| u32::from(quiet) > TAIL_ROUNDS);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let live = if is_old { sequence + 1 } else { sequence.saturating_sub(recent.into()) };
         let first =
             if wants_kept { live.min((sequence + 1).saturating_sub(kept.into())) } else { live };
-        if !stream.is_outdated() {
+        if !stream.sampling.is_outdated() {
             if wants_kept {
-                stream.take_from(first);
+                stream.sampling.take_from(first);
             }
             return;
         }
-        stream.take_from(first);
+        stream.sampling.take_from(first);
         if !is_buffered && stream.deliver_from != NOTHING {
             stream.deliver_from = stream.deliver_from.max(live);
         }
@@ -97,7 +100,7 @@ impl Multicast {
             stream.skip_to(first);
         }
         if stream.assembler.is_some() {
-            let skipped = stream.high()..first.min(sequence);
+            let skipped = stream.window.high()..first.min(sequence);
             self.start_at(id, StartPoint { skipped, live, is_buffered }, cx);
         }
     }
@@ -105,6 +108,6 @@ impl Multicast {
     /// The next packet of a stream to be delivered, if the stream is known.
     pub(crate) fn delivery_position(&self, id: &StreamId) -> Option<Sequence> {
         let idle = || self.position(id).map(|position| position.next);
-        self.streams.get(id).map(Stream::next).or_else(idle).map(Sequence)
+        self.streams.get(id).map(|it| it.window.next()).or_else(idle).map(Sequence)
     }
 }

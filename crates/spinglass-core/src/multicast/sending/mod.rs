@@ -4,5 +4,6 @@ pub(super) mod own;
 pub(super) mod publish;
 pub(super) mod send_queue;
 pub(super) mod sender;
+pub(super) mod senders;
 pub(super) mod shape;
 pub(super) mod stamper;

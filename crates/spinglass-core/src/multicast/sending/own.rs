@@ -25,10 +25,10 @@ impl Multicast {
     /// A reader of this member's own messages, from the next packet on, or from the first one held.
     pub(crate) fn own_reader(&self, topic: TopicId, start: Start) -> OwnReader {
         let from = |stream: &Stream| match start {
-            Start::Live => stream.high(),
+            Start::Live => stream.window.high(),
             // Retained packets that are no longer held become a gap.
             Start::Buffered if stream.newest.is_truncated() => 0,
-            Start::Buffered => stream.low(true).min(stream.kept_from(self.round)),
+            Start::Buffered => stream.window.low(true).min(stream.kept_from(self.round)),
         };
         let next = self.own_stream(topic).map_or_else(|| self.next_own(topic), from);
         let assembler = if next == 0 { Assembler::at_start() } else { Assembler::default() };
@@ -40,11 +40,11 @@ impl Multicast {
     pub(crate) fn read_own(&self, reader: &mut OwnReader, mut emit: impl FnMut(Event)) {
         let Some(stream) = self.own_stream(reader.topic) else { return };
         let id = stream.id;
-        while reader.next < stream.high() {
+        while reader.next < stream.window.high() {
             let from = reader.next;
-            let Some(held) = stream.held(from) else {
-                let held = stream.held_falling(from..u64::MAX).last();
-                reader.next = held.map_or_else(|| stream.high(), |(sequence, _)| sequence);
+            let Some(held) = stream.window.held(from) else {
+                let held = stream.window.held_falling(from..u64::MAX).last();
+                reader.next = held.map_or_else(|| stream.window.high(), |(sequence, _)| sequence);
                 reader.assembler.cut();
                 let gap = Gap::new(id, Sequence(from), reader.next - from);
                 // A reader of retained messages begins below packets that were never owed to it.
@@ -61,7 +61,7 @@ impl Multicast {
 
     /// The published topics for which this member still holds packets, or has messages waiting.
     pub(crate) fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
-        self.senders.keys().copied()
+        self.senders.iter().map(|(topic, _)| topic)
     }
 
     fn own_stream(&self, topic: TopicId) -> Option<&Stream> {

@@ -6,8 +6,7 @@ use core::time::Duration;
 
 use bytes::Bytes;
 
-use super::send_queue::SendQueue;
-use super::sender::{Burst, SendProgress, Sender, Settings};
+use super::sender::{Burst, SendProgress, Sender};
 use super::stamper::Stamper;
 use crate::config::Dissemination;
 use crate::id::{Incarnation, Sequence, StreamId, TopicId};
@@ -46,14 +45,11 @@ const STALLED_MAX: usize = TURNS_TRIED - 1;
 const BYPASS_PACKETS_MAX: u64 = 4;
 /// How long the last messages of a backlog wait for more messages to fill their burst.
 const REFILL_TIME: Duration = Duration::from_millis(1);
-/// Number of recently published topics remembered, for sampling the receivers that flow control
-/// polls.
-const LATEST_TOPICS_MAX: usize = 64;
 
 impl Multicast {
     /// Queues a message to publish.
     pub(crate) fn publish(&mut self, topic: TopicId, draft: Draft, now: Now, members: &Members) {
-        let stretch = self.enqueue(topic, draft, now, members).stretch;
+        let stretch = self.enqueue(topic, draft, now, members);
         if !topic.is_for_all() {
             self.pacer.came();
             self.pacer.stretch = stretch;
@@ -63,53 +59,30 @@ impl Multicast {
     /// Multiplies the batching delay of `topic`'s messages by `times`, up to `STRETCH_MAX`.
     pub(crate) fn stretch(&mut self, topic: TopicId, times: usize) {
         let times = u32::try_from(times).unwrap_or(u32::MAX);
-        self.configure(topic, |settings| settings.stretch = times.clamp(1, STRETCH_MAX));
+        self.senders.configure(topic, |settings| settings.stretch = times.clamp(1, STRETCH_MAX));
     }
 
     pub(crate) const fn on_answered(&mut self) {
         self.pacer.on_answered();
     }
 
-    pub(in crate::multicast) fn configure(
-        &mut self,
-        topic: TopicId,
-        change: impl FnOnce(&mut Settings),
-    ) {
-        let mut settings = self.settings.remove(&topic).unwrap_or_default();
-        change(&mut settings);
-        if let Some(sender) = self.senders.get_mut(&topic) {
-            sender.configure(settings);
-        }
-        if settings != Settings::default() {
-            self.settings.insert(topic, settings);
-        }
-    }
-
     pub(in crate::multicast) const fn own_id(&self, topic: TopicId) -> StreamId {
         StreamId { topic, sender: self.own, incarnation: self.incarnation }
     }
 
-    fn enqueue(
-        &mut self,
-        topic: TopicId,
-        mut draft: Draft,
-        now: Now,
-        members: &Members,
-    ) -> &Sender {
-        let mut new = None;
-        if !self.senders.contains_key(&topic) {
-            new = Some(self.resume_sender(topic, now.monotonic, members));
+    /// Queues a message, and returns its topic's batching delay factor.
+    fn enqueue(&mut self, topic: TopicId, mut draft: Draft, now: Now, members: &Members) -> u32 {
+        if !self.senders.contains(topic) {
+            let sender = self.resume_sender(topic, now.monotonic, members);
+            self.senders.insert(sender);
         }
         let history = self.history_kind();
-        let sender = match new {
-            Some(new) => self.senders.entry(topic).or_insert(new),
-            None => self.senders.get_mut(&topic).expect("it was just found"),
+        let push = |sender: &mut Sender| {
+            sender.stamp(&mut draft, now.wall_ms, history);
+            sender.push(draft, now.monotonic);
+            sender.stretch
         };
-        let before = sender.waiting();
-        sender.stamp(&mut draft, now.wall_ms, history);
-        sender.push(draft, now.monotonic);
-        self.queue.update(topic, before, sender.waiting());
-        sender
+        self.senders.change(topic, push).expect("it was just found")
     }
 
     /// Creates the sending state of a topic that is new or was idle.
@@ -118,7 +91,6 @@ impl Multicast {
         let (next, log) = self.resumption(topic, now);
         self.take_position(&id);
         let mut sender = Box::new(Sender::new(id, next, log));
-        sender.configure(self.settings.get(&topic).copied().unwrap_or_default());
         if self.is_historic(topic, members) {
             let counted = self.idle.as_mut().and_then(|idle| idle.own_numbers.remove(&topic));
             sender.stamper =
@@ -128,7 +100,7 @@ impl Multicast {
     }
 
     pub(crate) fn send_progress(&self, topic: TopicId) -> SendProgress {
-        self.senders.get(&topic).map(|sender| sender.progress()).unwrap_or_default()
+        self.senders.get(topic).map(|sender| sender.progress()).unwrap_or_default()
     }
 
     /// The sequence number at which to resume publishing on an idle topic, and a log of when its
@@ -144,13 +116,13 @@ impl Multicast {
     /// The number of this member's next packet on a topic.
     pub(in crate::multicast) fn next_own(&self, topic: TopicId) -> u64 {
         let idle = || self.resumption(topic, Instant::default()).0;
-        self.senders.get(&topic).map_or_else(idle, |sender| sender.packets_made())
+        self.senders.get(topic).map_or_else(idle, |sender| sender.packets_made())
     }
 
     /// The key that decides the tree of this member's next packet on a topic.
     pub(in crate::multicast) fn next_key(&self, topic: TopicId) -> PacketKey {
         let key = self.key(&self.own_id(topic), self.next_own(topic));
-        let is_narrow = self.senders.get(&topic).is_some_and(|it| it.shape.is_narrow());
+        let is_narrow = self.senders.get(topic).is_some_and(|it| it.shape.is_narrow());
         PacketKey { load: key.load.marked(is_narrow), ..key }
     }
 
@@ -163,7 +135,7 @@ impl Multicast {
         now: Instant,
     ) -> u64 {
         let idle = || self.resumption(topic, now).1.first_within(age, now);
-        let sender = self.senders.get(&topic);
+        let sender = self.senders.get(topic);
         let first = sender.map_or_else(idle, |sender| sender.log.first_within(age, now));
         first.unwrap_or_else(|| self.next_own(topic))
     }
@@ -171,19 +143,18 @@ impl Multicast {
     /// Drops the sending state of an idle topic, unless messages are queued on it. Returns whether
     /// none were.
     pub(in crate::multicast) fn retire_sender(&mut self, topic: TopicId) -> bool {
-        let is_idle = !self.is_sending(topic);
-        if is_idle && let Some(sender) = self.senders.remove(&topic) {
+        if let Some(sender) = self.senders.remove_idle(topic) {
             self.past.add(topic, sender.tally());
             if let Some(number) = sender.stamper.and_then(|stamper| stamper.next_number()) {
                 self.idle.get_or_insert_default().own_numbers.insert(topic, number);
             }
         }
-        is_idle
+        !self.senders.contains(topic)
     }
 
     /// Whether messages are queued for sending under this topic id.
     pub(crate) fn is_sending(&self, topic: TopicId) -> bool {
-        self.senders.get(&topic).is_some_and(|sender| sender.waiting() > 0)
+        self.senders.get(topic).is_some_and(|sender| sender.waiting() > 0)
     }
 
     /// Restarts this member's streams under a new incarnation, carrying over the queued messages.
@@ -202,13 +173,12 @@ impl Multicast {
         if !was_received && self.history.is_some() {
             cx.deliveries.emit_history(HistoryEvent::Withdrawn(former));
         }
-        self.queue = SendQueue::default();
         if let Some(idle) = &mut self.idle {
             idle.positions.forget(self.own, |_| true);
             idle.own_floor = 0;
             idle.own_numbers.clear();
         }
-        for (topic, mut former) in core::mem::take(&mut self.senders) {
+        for (topic, mut former) in self.senders.take_all() {
             for draft in self.published(&mut former, !was_received) {
                 self.enqueue(topic, draft, now, cx.members);
             }
@@ -230,7 +200,7 @@ impl Multicast {
             let _ = assembler.push(sequence, first, content, |whole| drafts.push(whole.draft));
         };
         let held = self.streams.get(sender.stream()).filter(|_| with_sent);
-        let held = held.map(|stream| stream.held_falling(0..u64::MAX));
+        let held = held.map(|stream| stream.window.held_falling(0..u64::MAX));
         let held: Vec<_> = held.into_iter().flatten().collect();
         for (sequence, held) in held.into_iter().rev() {
             take(sequence, held.first(), &held.content());
@@ -243,12 +213,12 @@ impl Multicast {
 
     /// Bytes of messages waiting to be sent.
     pub(crate) fn waiting(&self) -> usize {
-        self.queue.bytes()
+        self.senders.queue().bytes()
     }
 
     /// Bytes of messages waiting to be sent, except on stalled topics.
     pub(crate) fn shared_waiting(&self) -> usize {
-        self.queue.shared_bytes(true) + self.queue.shared_bytes(false)
+        self.senders.queue().shared_bytes(true) + self.senders.queue().shared_bytes(false)
     }
 
     /// The age of the oldest message that waits to be sent. A stalled topic counts only for as long
@@ -256,18 +226,18 @@ impl Multicast {
     pub(crate) fn unsent_age(&self, longest_rtt: Duration, now: Instant) -> Duration {
         let stall_max = 2 * SILENCE + 4 * longest_rtt;
         let age = |topic| {
-            let age = now.since(self.senders.get(&topic)?.waiting_since()?);
+            let age = now.since(self.senders.get(topic)?.waiting_since()?);
             (age < stall_max || !self.is_stalled(topic)).then_some(age)
         };
-        self.queue.topics().filter_map(age).max().unwrap_or_default()
+        self.senders.queue().topics().filter_map(age).max().unwrap_or_default()
     }
 
     pub(crate) fn unsent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
-        self.queue.topics()
+        self.senders.queue().topics()
     }
 
     pub(crate) fn is_stalled(&self, topic: TopicId) -> bool {
-        self.queue.stalled_bytes(topic).is_some()
+        self.senders.queue().stalled_bytes(topic).is_some()
     }
 
     /// Whether `topic` is latency-sensitive: it carries urgent messages or belongs to the consensus
@@ -279,7 +249,8 @@ impl Multicast {
     /// Checks that the send queue has space for a message of `bytes`. If not, returns the queue's
     /// limit as the error.
     pub(crate) fn check_room(&self, topic: TopicId, bytes: usize) -> Result<(), usize> {
-        let waiting = self.queue.stalled_bytes(topic).unwrap_or_else(|| self.shared_waiting());
+        let waiting =
+            self.senders.queue().stalled_bytes(topic).unwrap_or_else(|| self.shared_waiting());
         let mut limit = self.queue_bytes_max();
         if waiting + bytes > limit && self.is_awaited(topic) {
             limit += self.urgent_bytes_max();
@@ -290,21 +261,21 @@ impl Multicast {
     /// Marks the queued topics that backpressure blocks as stalled, so that they do not fill the
     /// shared send queue.
     pub(in crate::multicast) fn find_stalled(&mut self, cx: &mut Cx<'_>) {
-        let waiting = |topic| Some((topic, self.senders.get(&topic)?.waiting()));
-        let topics = self.queue.topics().take(OVERTAKEN_TOPICS_MAX);
+        let waiting = |topic| Some((topic, self.senders.get(topic)?.waiting()));
+        let topics = self.senders.queue().topics().take(OVERTAKEN_TOPICS_MAX);
         let stalled = topics.filter(|topic| self.is_blocked(*topic, cx)).filter_map(waiting);
         let stalled = stalled.take(STALLED_MAX).collect();
-        self.queue.set_stalled(stalled);
+        self.senders.set_stalled(stalled);
     }
 
     /// Picks a topic with only a few queued bytes to send now, ahead of other topics' backlog.
     fn overtaker(&mut self, cx: &mut Cx<'_>) -> Option<TopicId> {
         let (mut small, mut has_backlog, mut least) = (0, false, None);
-        if self.queue.len() > OVERTAKEN_TOPICS_MAX {
+        if self.senders.queue().len() > OVERTAKEN_TOPICS_MAX {
             return None;
         }
-        for topic in self.queue.topics() {
-            let waiting = self.senders.get(&topic).map_or(0, |sender| sender.waiting());
+        for topic in self.senders.queue().topics() {
+            let waiting = self.senders.get(topic).map_or(0, |sender| sender.waiting());
             if waiting > OVERTAKING_BYTES_MAX {
                 has_backlog = true;
             } else if waiting > 0 {
@@ -328,14 +299,18 @@ impl Multicast {
     /// Returns the queued bytes at which a burst is sent without further batching. It is at most
     /// half the send queue, since the application may block soon after that.
     fn shared_bytes(&self) -> usize {
-        self.packet_bytes.max(self.burst_bytes).min(self.queue_bytes_max() / 2)
+        self.capacity.packet_bytes.max(self.pacer.batch_bytes()).min(self.queue_bytes_max() / 2)
     }
 
     /// If only one topic has queued messages, returns it and how many more bytes can be batched
     /// before they are sent early.
     pub(crate) fn gathering(&self) -> Option<(TopicId, usize)> {
-        let topic =
-            self.queue.topics().next().filter(|it| self.queue.len() == 1 && !it.is_for_all())?;
+        let topic = self
+            .senders
+            .queue()
+            .topics()
+            .next()
+            .filter(|it| self.senders.queue().len() == 1 && !it.is_for_all())?;
         let waiting_bytes = self.waiting() + LEAF_HEADER_BYTES + proof_bytes(1);
         Some((topic, self.shared_bytes().checked_sub(waiting_bytes)?))
     }
@@ -345,19 +320,19 @@ impl Multicast {
     fn is_remainder(&self, bytes: usize, now: Instant) -> bool {
         self.pace.was_held_lately()
             && self.pacer.has_signed_at(now)
-            && self.queue.len() == 1
-            && bytes < self.burst_bytes.min(self.queue_bytes_max()) / 4 * 3
+            && self.senders.queue().len() == 1
+            && bytes < self.pacer.batch_bytes().min(self.queue_bytes_max()) / 4 * 3
     }
 
     /// Picks the topic of the next burst if the rate limit allows one now, or else sets the timer.
     /// `all` bytes are queued, and `available` bytes may be sent.
     fn next_in_turn(&mut self, all: usize, available: usize, cx: &mut Cx<'_>) -> Option<TopicId> {
         // Messages for all subscribers are few and urgent.
-        let urgent = self.queue.urgent_bytes();
+        let urgent = self.senders.queue().urgent_bytes();
         let waiting = if urgent > 0 { urgent } else { all };
         // A backlog waits for a burst that is worth its signature; a message alone leaves at once.
         let waiting_bytes = waiting + LEAF_HEADER_BYTES + proof_bytes(1);
-        let packet = self.packet_bytes.max(self.burst_bytes).min(waiting_bytes);
+        let packet = self.capacity.packet_bytes.max(self.pacer.batch_bytes()).min(waiting_bytes);
         if available < packet.min(self.pacer.burst()) {
             cx.timers.set_earlier(Timer::Pace, cx.now + self.pacer.wait(packet));
             self.pace.hold(cx.now, true);
@@ -373,8 +348,8 @@ impl Multicast {
             return None;
         }
         for is_urgent in [true, false] {
-            for _ in 0..self.queue.len().min(TURNS_TRIED) {
-                let Some(topic) = self.queue.next_turn(is_urgent) else { break };
+            for _ in 0..self.senders.queue().len().min(TURNS_TRIED) {
+                let Some(topic) = self.senders.next_turn(is_urgent) else { break };
                 if !self.is_blocked(topic, cx) {
                     return Some(topic);
                 }
@@ -398,33 +373,31 @@ impl Multicast {
         }
         let available = self.pacer.available(cx.now);
         let next = self.overtaker(cx).or_else(|| self.next_in_turn(all, available, cx));
-        let available = next.map_or(0, |topic| available.min(self.burst_limit(topic, cx)));
-        let Some(sender) = next.and_then(|topic| self.senders.get_mut(&topic)) else {
-            return false;
+        let Some(topic) = next else { return false };
+        let available = available.min(self.burst_limit(topic, cx));
+        let cut = |sender: &mut Sender| {
+            // A stream's first packets leave room for their sender's record, which few may know yet.
+            let packet_bytes = if sender.packets_made() < INTRODUCED_PACKETS {
+                self.capacity.introduced_bytes()
+            } else {
+                self.capacity.packet_bytes
+            };
+            let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
+            let bytes_max = if is_single { packet_bytes } else { available };
+            let runs = self.runs.get_or_insert_default();
+            sender.shape.advance(self.round, cx.stats.repair_bytes_sent, runs.knows_narrow_trees);
+            let burst = sender.next_burst(self.round, packet_bytes, bytes_max, &mut runs.pool, cx);
+            (sender.runs_of(&burst), burst)
         };
-        // A stream's first packets leave room for their sender's record, which few may know yet.
-        let is_new = sender.packets_made() < INTRODUCED_PACKETS;
-        let packet_bytes = self.packet_bytes - if is_new { self.introduction_bytes } else { 0 };
-        let topic = sender.stream().topic;
-        let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
-        let bytes_max = if is_single { packet_bytes } else { available };
-        let before = sender.waiting();
-        let runs = self.runs.get_or_insert_default();
-        sender.shape.advance(self.round, cx.stats.repair_bytes_sent, runs.knows_narrow_trees);
-        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, &mut runs.pool, cx);
-        self.queue.update(topic, before, sender.waiting());
-        let runs = sender.runs_of(&burst);
+        let Some((runs, burst)) = self.senders.change(topic, cut) else { return false };
         self.record(self.own_id(topic), runs, cx);
-        if !self.latest_topics.contains(&topic) {
-            self.latest_topics.truncate(LATEST_TOPICS_MAX - 1);
-            self.latest_topics.push_front(topic);
-        }
+        self.senders.note_published(topic);
         if !topic.is_for_all() {
             self.pacer.sign(cx.now);
         }
         cx.stats.signatures_made += 1;
         self.keep_own(self.own_id(topic), burst, cx);
-        if self.queue.is_empty() {
+        if self.senders.queue().is_empty() {
             self.pace.hold(cx.now, false);
         }
         true
@@ -442,12 +415,14 @@ impl Multicast {
         if !self.streams.contains(&id) {
             self.add_stream(Stream::new(id, start, now, round), cx);
         }
-        if let Some(stream) = self.streams.get_mut(&id).filter(|stream| stream.high() == start) {
+        if let Some(stream) =
+            self.streams.get_mut(&id).filter(|stream| stream.window.high() == start)
+        {
             for run in burst.runs {
                 self.buffered.add(&run);
                 stream.append(run, now, round);
             }
-            stream.pop_until(until);
+            stream.window.pop_until(until);
         }
         match self.config.dissemination {
             Dissemination::Gossip => (),

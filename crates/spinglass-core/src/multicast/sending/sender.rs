@@ -14,6 +14,7 @@ use super::stamper::Stamper;
 use crate::config::Keep;
 use crate::id::{Sequence, StreamId};
 use crate::interest::load::LoadMeter;
+use crate::multicast::BACKLOG_BURST_BYTES;
 use crate::multicast::Cx;
 use crate::multicast::format::draft::Draft;
 use crate::multicast::format::framing::{Framer, Run};
@@ -353,6 +354,7 @@ pub(in crate::multicast) struct Pacer {
     is_answered: bool,
     /// When the next small message may overtake a backlog.
     overtakes_at: Instant,
+    batch_bytes: usize,
 }
 
 /// The interval between a busy sender's signatures. Messages in between share one, since verifying
@@ -398,7 +400,17 @@ impl Pacer {
             alone: 0,
             is_answered: false,
             overtakes_at: now,
+            batch_bytes: BACKLOG_BURST_BYTES.min(burst_bytes / 4),
         }
+    }
+
+    /// Bytes that a backlogged sender accumulates, so that their packets share one signature.
+    pub(in crate::multicast) const fn batch_bytes(&self) -> usize {
+        self.batch_bytes
+    }
+
+    pub(in crate::multicast) const fn set_batch_bytes(&mut self, bytes: usize) {
+        self.batch_bytes = bytes;
     }
 
     /// The token bucket's refill rate in bytes per second.

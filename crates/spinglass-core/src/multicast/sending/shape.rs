@@ -85,11 +85,12 @@ impl Multicast {
         runs.knows_narrow_trees =
             is_known && self.config.dissemination == Dissemination::Trees && !self.pace.is_fixed();
         let is_known = runs.knows_narrow_trees;
-        for topic in self.queue.topics().take(TURNS_TRIED).collect::<Vec<_>>() {
+        for topic in self.senders.queue().topics().take(TURNS_TRIED).collect::<Vec<_>>() {
             let is_full = is_known && !self.is_awaited(topic) && self.fills_region(topic, cx);
-            let Some(sender) = self.senders.get_mut(&topic) else { continue };
-            sender.shape.advance(self.round, cx.stats.repair_bytes_sent, is_known);
-            sender.shape.full_rounds += u32::from(is_full);
+            self.senders.change(topic, |sender| {
+                sender.shape.advance(self.round, cx.stats.repair_bytes_sent, is_known);
+                sender.shape.full_rounds += u32::from(is_full);
+            });
         }
     }
 

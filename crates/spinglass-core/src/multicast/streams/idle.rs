@@ -94,7 +94,7 @@ impl Multicast {
             streams: self.streams.len() as u64,
             active_streams: self.streams.active_len() as u64,
             positions: self.idle.as_ref().map_or(0, |it| it.positions.len() as u64),
-            claims_dropped: self.claims.dropped,
+            claims_dropped: self.repair.claims.dropped,
             ..self.idle.as_ref().map(|it| it.stats.clone()).unwrap_or_default()
         }
     }
@@ -114,7 +114,8 @@ impl Multicast {
 
     fn rest_of(&self, stream: &Stream, cx: &Cx<'_>) -> Rest {
         let (round, newest) = (self.round, &stream.newest);
-        let is_listed = stream.active_round >= round.saturating_sub(self.give_up_rounds);
+        let is_listed =
+            stream.active_round >= round.saturating_sub(self.repair.plan.give_up_rounds());
         if is_listed && self.streams.active_len() <= LISTED_MAX
             || !stream.holds_only_kept(round)
             || self.is_waiting(stream, cx)
@@ -126,10 +127,10 @@ impl Multicast {
         if let Some(left) = longest.checked_sub(quiet) {
             return Rest::DormantUntil(round + 1 + TAIL_ROUNDS.checked_sub(quiet).unwrap_or(left));
         }
-        if newest.is_retained() && !(stream.is_empty() && is_over(&stream.id, cx)) {
+        if newest.is_retained() && !(stream.window.is_empty() && is_over(&stream.id, cx)) {
             return Rest::DormantUntil(u32::MAX);
         }
-        match stream.is_empty() && stream.tail.is_done() {
+        match stream.window.is_empty() && stream.tail.is_done() {
             true => Rest::Position,
             false => Rest::DormantUntil(round + PLAN_ROUNDS),
         }
@@ -177,8 +178,9 @@ impl Multicast {
         let (count, limit) = (self.streams.count(class), self.limit_of(class));
         let wanted = count - limit + limit / EVICTED_ONE_IN;
         // The limit on bytes bounds what this member retains or has yet to send.
-        let is_bound =
-            |it: &Stream| class == Class::Own && it.newest.is_retained() && it.all_held().bytes > 0;
+        let is_bound = |it: &Stream| {
+            class == Class::Own && it.newest.is_retained() && it.window.all_held().bytes > 0
+        };
         let dormant = self.streams.dormant().take_while(|stream| !is_bound(stream));
         let dormant = dormant.filter(|stream| stream.class == class).take(wanted);
         let mut evicted: Vec<StreamId> = dormant.map(|stream| stream.id).collect();
@@ -187,8 +189,9 @@ impl Multicast {
                 it.id == new || count <= limit + WAITING_MAX && self.is_waiting(it, cx)
             };
             let active = self.streams.active().filter(|it| it.class == class && !is_spared(it));
-            let order =
-                |it: &Stream| (it.open_since().is_some() || it.has_holes(), it.arrived, it.id);
+            let order = |it: &Stream| {
+                (it.open_since().is_some() || it.window.has_holes(), it.arrivals.last(), it.id)
+            };
             let mut active: Vec<_> = active.map(order).collect();
             active.sort_unstable();
             evicted.extend(active.into_iter().take(wanted - evicted.len()).map(|it| it.2));
@@ -209,7 +212,7 @@ impl Multicast {
         let (is_unresolved, consumer) = (self.is_unresolved(id.topic), self.consumer(id.topic));
         let Some(stream) = self.remove_stream(&id, cx.members) else { return };
         let mut position = Position {
-            next: stream.high(),
+            next: stream.window.high(),
             round: self.round,
             fraction: stream.delivered_fraction(),
         };
@@ -224,11 +227,11 @@ impl Multicast {
             if stream.deliver_from != NOTHING && self.perhaps(id.topic, cx).is_some() {
                 self.limit_stats_mut().topics_unnamed += 1;
                 let from = position.next.max(stream.deliver_from);
-                let packets = stream.high().saturating_sub(from);
+                let packets = stream.window.high().saturating_sub(from);
                 self.report_missed(self.missing(id, from, packets, cx), Start::Live, cx);
             }
         } else if let Some(first) = stream.open_since() {
-            emit_gap(consumer, self.missing(id, first, stream.high() - first, cx), cx);
+            emit_gap(consumer, self.missing(id, first, stream.window.high() - first, cx), cx);
         }
         if position.next > 0 && !is_over(&id, cx) {
             self.remember(id, position, stream.newest.retained(), cx);
@@ -267,9 +270,8 @@ impl Multicast {
         members: &mut Members,
     ) -> Option<Stream> {
         let stream = self.streams.remove(id)?;
-        let held = stream.all_held();
-        self.buffered.packets -= held.packets;
-        self.buffered.bytes -= held.bytes;
+        let held = stream.window.all_held();
+        self.buffered.remove(held);
         self.past.add(id.topic, &stream.tally);
         if self.streams.of_topic(id.topic).next().is_none() {
             self.forget_match(id.topic.plain());
@@ -346,9 +348,9 @@ impl Multicast {
 
     /// Whether a subscription, a stream or a queued message still needs the topic's name.
     pub(crate) fn uses_topic(&self, topic: TopicId) -> bool {
-        self.subscriptions.contains_key(&topic)
+        self.subscriptions.contains(topic)
             || self.streams.of_topic(topic).next().is_some()
-            || [topic, topic.for_all()].iter().any(|name| self.senders.contains_key(name))
+            || [topic, topic.for_all()].iter().any(|name| self.senders.contains(*name))
     }
 
     /// Drops the saved stream positions of `departed` senders. Senders that still have a stream are
@@ -396,7 +398,7 @@ impl Stream {
     /// without interruption.
     fn delivered_fraction(&self) -> Rating {
         match self.assembler.is_some() && self.deliver_from != NOTHING {
-            true => self.delivered.rating().min(self.fraction_before_raise()),
+            true => self.delivered.rating().min(self.sampling.fraction_before_raise()),
             false => Rating::NONE,
         }
     }

@@ -1,9 +1,12 @@
 //! A member's state of each stream, active or idle.
 
+mod arrivals;
 pub(super) mod idle;
 pub(super) mod positions;
+mod sampling;
 pub(crate) mod set;
-pub(super) mod share_change;
+mod share_change;
 pub(super) mod slot;
 pub(super) mod stream;
 pub(super) mod tally;
+pub(super) mod window;

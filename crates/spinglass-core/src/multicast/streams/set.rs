@@ -119,8 +119,8 @@ impl Streams {
     /// Makes an active stream dormant until a round.
     pub(in crate::multicast) fn suspend(&mut self, id: &StreamId, until: u32) {
         let Some(mut stream) = self.active.remove(id) else { return };
-        stream.compact();
-        let (turn, bytes) = ((until, stream.newest.round()), stream.all_held().bytes);
+        stream.window.compact();
+        let (turn, bytes) = ((until, stream.newest.round()), stream.window.all_held().bytes);
         self.schedule.insert((turn, *id));
         self.dormant_bytes += bytes;
         self.dormant.insert(*id, Box::new(Dormant { stream, turn, bytes }));
@@ -192,8 +192,8 @@ impl Streams {
         assert_eq!(self.counts.iter().sum::<u32>() as usize, self.len());
         assert_eq!(self.schedule.len(), self.dormant.len());
         for Dormant { stream, bytes, .. } in self.dormant.values().map(AsRef::as_ref) {
-            assert!(stream.holes().is_empty(), "a dormant stream lacks packets");
-            assert_eq!(stream.all_held().bytes, *bytes);
+            assert!(stream.window.holes().is_empty(), "a dormant stream lacks packets");
+            assert_eq!(stream.window.all_held().bytes, *bytes);
         }
     }
 }

@@ -119,10 +119,10 @@ impl Multicast {
             topic.add(&stream.tally);
             topic.streams += 1;
         }
-        for (topic, sender) in &self.senders {
+        for (topic, sender) in self.senders.iter() {
             topics.entry(topic.plain()).or_default().add(sender.tally());
         }
-        for topic in self.subscriptions.keys().copied().chain(self.topics_matched()) {
+        for topic in self.subscriptions.topics().chain(self.topics_matched()) {
             let tally = topics.entry(topic).or_default();
             tally.rating = self.fraction(topic);
             tally.subscribed = tally.rating > Rating::NONE;

@@ -183,7 +183,7 @@ impl Multicast {
         let brought = taken.map(|stream| {
             let is_quiet = stream.active_round < quiet;
             let load = if is_quiet { Load::NONE } else { stream.load() };
-            (stream.sieve().rating().millionths(), load)
+            (stream.sampling.sieve().rating().millionths(), load)
         });
         let brought: Vec<_> = brought.collect();
         let (received, packets) = (cx.stats.bytes_received, cx.stats.packet_bytes_received);

@@ -27,10 +27,7 @@ impl Multicast {
     /// message, even if that was delivered before.
     pub(crate) fn subscribe(&mut self, topic: TopicId, start: Start, cx: &mut Cx<'_>) {
         let topic = topic.plain();
-        let known = self.subscriptions.entry(topic).or_default();
-        if start == Start::Buffered {
-            *known = start;
-        }
+        self.subscriptions.add(topic, start);
         self.track_topic(topic, cx.now);
         self.meet_anew(Some(topic), cx);
         if start == Start::Buffered {
@@ -46,15 +43,14 @@ impl Multicast {
     /// Ends the non-wildcard subscription to `topic`, and forgets its sampling fraction.
     pub(crate) fn unsubscribe(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
         let topic = topic.plain();
-        self.subscriptions.remove(&topic);
-        self.fractions.remove(&topic);
+        self.subscriptions.remove(topic);
         self.track_topic(topic, cx.now);
         self.rate_streams(Some(topic), cx);
         cx.members.on_topic_unused(topic);
     }
 
     pub(crate) fn subscription_count(&self) -> usize {
-        self.subscriptions.len()
+        self.subscriptions.topics().len()
     }
 
     pub(crate) const fn ceiling(&self) -> Load {
@@ -75,17 +71,17 @@ impl Multicast {
                 continue;
             }
             let is_buffered = start == Start::Buffered && stream.resumes.is_none();
-            let live = stream.deliver_from.max(stream.low(false)).min(stream.high());
+            let live = stream.deliver_from.max(stream.window.low(false)).min(stream.window.high());
             if is_buffered {
                 (stream.deliver_from, stream.begins, stream.is_replayed) = (0, true, true);
-                let kept = stream.kept_from(self.round).min(stream.low(false));
+                let kept = stream.kept_from(self.round).min(stream.window.low(false));
                 stream.rewind(kept, cx.now, self.round);
                 cx.timers.set_earlier(Timer::Solicit, cx.now);
             } else {
                 stream.rewind(live, cx.now, self.round);
             }
             stream.assembler = Some(Assembler::default());
-            let skipped = 0..stream.next();
+            let skipped = 0..stream.window.next();
             self.start_at(id, StartPoint { skipped, live, is_buffered }, cx);
             self.deliver(id, cx);
         }
@@ -94,13 +90,13 @@ impl Multicast {
     /// Subscribes an internal component of the node to its topic. Call it before any stream of the
     /// topic is known.
     pub(crate) fn expect(&mut self, topic: TopicId, layer: InternalConsumer) {
-        self.subscriptions.insert(topic, Start::Live);
-        self.layers.insert(topic, layer);
+        self.subscriptions.add(topic, Start::Live);
+        self.subscriptions.divert(topic, layer);
     }
 
     /// The consumer of a topic's messages and gaps.
     pub(in crate::multicast) fn consumer(&self, topic: TopicId) -> Consumer {
-        let layer = self.layers.get(&topic.plain()).copied();
+        let layer = self.subscriptions.internal_consumer(topic.plain());
         layer.map_or(Consumer::Application, Consumer::Layer)
     }
 
@@ -116,9 +112,9 @@ impl Multicast {
                 continue;
             }
             if !waits && stream.deliver_from != NOTHING {
-                stream.deliver_from = stream.next();
+                stream.deliver_from = stream.window.next();
             }
-            if stream.sieve().rating() == Rating::NONE {
+            if stream.sampling.sieve().rating() == Rating::NONE {
                 self.remove_stream(&id, cx.members);
             }
         }
@@ -136,11 +132,7 @@ impl Multicast {
     /// The fraction of `topic`'s messages that this member subscribes to for itself, by name or by
     /// pattern.
     pub(in crate::multicast) fn fraction(&self, topic: TopicId) -> Rating {
-        let plain = topic.plain();
-        let named = match self.subscriptions.contains_key(&plain) {
-            true => self.fractions.get(&plain).copied().unwrap_or_default(),
-            false => Rating::NONE,
-        };
+        let named = self.subscriptions.fraction(topic.plain());
         let matched = self.matched(topic).map(|(_, fraction)| fraction);
         matched.map_or(named, |fraction| named.max(fraction)).of_topic(topic)
     }
@@ -155,7 +147,7 @@ impl Multicast {
     /// if it has none.
     pub(in crate::multicast) fn start(&self, topic: TopicId) -> Option<Start> {
         let matched = self.matched(topic).map(|(start, _)| start);
-        let named = self.subscriptions.get(&topic.plain()).copied();
+        let named = self.subscriptions.start(topic.plain());
         if matched == Some(Start::Buffered) { matched } else { named.or(matched) }
     }
 
@@ -171,10 +163,8 @@ impl Multicast {
 
     /// Collects this member's subscriptions, to advertise in its table row.
     pub(crate) fn interest(&self) -> Interest {
-        let taken = self.subscriptions.keys().map(|&topic| match self.matched(topic) {
-            Some((_, Rating::PASSIVE)) => {
-                (topic, self.fractions.get(&topic).copied().unwrap_or_default())
-            }
+        let taken = self.subscriptions.topics().map(|topic| match self.matched(topic) {
+            Some((_, Rating::PASSIVE)) => (topic, self.subscriptions.fraction(topic)),
             _ => (topic, self.fraction(topic)),
         });
         let topics = Interest::of(taken, self.cap.ceiling());
@@ -205,13 +195,13 @@ impl Multicast {
         let (taken, delivered) = (self.share_in_all(id.topic, cx), self.share(id.topic));
         let Some(stream) = self.streams.peek_mut(&id) else { return };
         stream.delivered = Sieve::new(delivered, &id);
-        if stream.sieve().share() != taken
+        if stream.sampling.sieve().share() != taken
             && let Some(stream) = self.streams.get_mut(&id)
         {
             stream.rate(taken, cx.now, self.round);
             self.deliver(id, cx);
             // Packets that are taken from now on may be missing already.
-            cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
+            cx.timers.set_earlier(Timer::Solicit, cx.now + self.repair.plan.gap_wait());
         }
     }
 
@@ -237,9 +227,9 @@ impl Multicast {
         &mut self,
         cx: &mut Cx<'_>,
     ) -> Option<(TopicId, Rating)> {
-        let recent = self.round.saturating_sub(self.give_up_rounds);
+        let recent = self.round.saturating_sub(self.repair.plan.give_up_rounds());
         let is_active = |stream: &&Stream| stream.active_round >= recent && self.has_part(stream);
-        let lacks = |stream: &&Stream| !stream.holes().is_empty();
+        let lacks = |stream: &&Stream| !stream.window.holes().is_empty();
         let is_turn = self.round.is_multiple_of(2);
         let lacks_any = is_turn && self.streams.active().any(|it| lacks(&it));
         let active = self.streams.active().filter(is_active);
@@ -254,7 +244,7 @@ impl Multicast {
         let share = DIGESTS_PER_SUBSCRIBER * cx.members.subscriber_count(topic).max(1);
         let members = cx.members.count();
         if fraction == Rating::NONE && members > share && self.rng.index(members) >= share {
-            self.tails.unlisted_round = self.round;
+            self.repair.tails.unlisted_round = self.round;
             return None;
         }
         Some((topic, if is_turn { fraction } else { Rating::NONE }))
@@ -262,31 +252,23 @@ impl Multicast {
 
     /// Whether this member sends a stream, or subscribes to a share of it.
     pub(in crate::multicast) fn has_part(&self, stream: &Stream) -> bool {
-        stream.id.sender == self.own || stream.sieve().rating() > Rating::NONE
+        stream.id.sender == self.own || stream.sampling.sieve().rating() > Rating::NONE
     }
 
     /// Whether this member subscribes to, relays or publishes any topic; otherwise it has nothing
     /// to gossip about.
     pub(crate) fn has_any_part(&self) -> bool {
-        let is_taken = |topic: &TopicId| self.fraction(*topic) > Rating::NONE;
+        let is_taken = |topic| self.fraction(topic) > Rating::NONE;
         !self.senders.is_empty()
             || self.patterns.is_some()
-            || self.subscriptions.keys().any(is_taken)
+            || self.subscriptions.topics().any(is_taken)
             || self.streams.active().any(|stream| self.has_part(stream))
     }
 
     /// Subscribes to a share of a topic's messages from now on.
     pub(crate) fn rate(&mut self, topic: TopicId, fraction: Rating, cx: &mut Cx<'_>) {
         let topic = topic.plain();
-        if fraction == Rating::NONE {
-            // The next subscription sets its own start.
-            self.subscriptions.entry(topic).and_modify(|start| *start = Start::Live);
-        }
-        if fraction == Rating::ALL {
-            self.fractions.remove(&topic);
-        } else {
-            self.fractions.insert(topic, fraction);
-        }
+        self.subscriptions.set_fraction(topic, fraction);
         self.track_topic(topic, cx.now);
         self.rate_streams(Some(topic), cx);
     }

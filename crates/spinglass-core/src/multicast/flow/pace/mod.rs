@@ -231,14 +231,15 @@ impl Multicast {
         let Some(finder) = &self.pace.finder else { return QUEUE_BYTES_MIN.min(most) };
         let mut soon = self.pacer.within(QUEUE_TIME * self.pacer.stretch);
         if finder.is_held() {
-            soon = soon.max(self.burst_bytes);
+            soon = soon.max(self.pacer.batch_bytes());
         } else {
-            soon = soon.max(self.pacer.within(TWO_PACKETS_TIME).min(2 * self.packet_bytes));
+            soon =
+                soon.max(self.pacer.within(TWO_PACKETS_TIME).min(2 * self.capacity.packet_bytes));
         }
         if finder.was_blocked() {
             // The burst that the next acknowledgment admits should be full.
             let drained = usize::try_from(finder.bytes_per_round() / BACKLOG_PART);
-            soon = soon.max(drained.unwrap_or(usize::MAX).min(self.burst_bytes));
+            soon = soon.max(drained.unwrap_or(usize::MAX).min(self.pacer.batch_bytes()));
         }
         soon.max(QUEUE_BYTES_MIN).min(most)
     }
@@ -248,7 +249,7 @@ impl Multicast {
     pub(crate) fn urgent_bytes_max(&self) -> usize {
         let most = self.queue_bytes_max();
         // One large message may exceed the limit, and take minutes to leave.
-        most / URGENT_PART + self.queue.shared_bytes(false).saturating_sub(most)
+        most / URGENT_PART + self.senders.queue().shared_bytes(false).saturating_sub(most)
     }
 
     /// Starts flow control before publishing if needed, and allows a fast burst after an idle
@@ -286,8 +287,8 @@ impl Multicast {
         let stretched = in_part(SIGNATURES_PER_SECOND).saturating_mul(self.pacer.stretch as usize);
         let most = BACKLOG_BURST_BYTES * (self.pacer.stretch as usize).min(2);
         let wanted = stretched.max(in_part(FULL_BURSTS_PER_SECOND));
-        let wanted = wanted.min(BURST_PACKETS_MAX * self.packet_bytes);
-        self.burst_bytes = wanted.clamp(SIGNED_BYTES_MIN, most).min(burst);
+        let wanted = wanted.min(BURST_PACKETS_MAX * self.capacity.packet_bytes);
+        self.pacer.set_batch_bytes(wanted.clamp(SIGNED_BYTES_MIN, most).min(burst));
     }
 
     /// Adjusts the send rate and polls a receiver if that is due, and returns whether it was.
@@ -334,7 +335,7 @@ impl Multicast {
     pub(in crate::multicast) fn on_pace_round(&mut self, cx: &mut Cx<'_>) {
         let round = self.round;
         self.pace.reports = 0;
-        self.catch_up.has_backlog |= self.flow().outgrows(self.config.buffer_bytes_max);
+        self.repair.catch_up.has_backlog |= self.flow().outgrows(self.config.buffer_bytes_max);
         let is_calm = self.pace.overload.reasons(cx.now) == 0;
         cx.stats.strained_rounds += u64::from(self.pace.strains(cx.now) != 0);
         let has_just_slept = self.has_just_slept();
@@ -346,7 +347,7 @@ impl Multicast {
             let is_waking = has_just_slept && !senders_compete;
             let is_overrun =
                 intake.congestion.measure(&self.pace.overload, cx.stats, cx.now) && !is_waking;
-            let holes = self.streams.active().filter_map(|it| it.holes().values().next());
+            let holes = self.streams.active().filter_map(|it| it.window.holes().values().next());
             let behind = holes.map(|hole| round - hole.since_round).max().unwrap_or(0);
             intake.congestion.on_round(is_overrun, behind, senders_compete);
             if let Some(bytes) = intake.solicit_bytes() {
@@ -397,11 +398,7 @@ impl Multicast {
             self.pacer.hurry(0, 0);
         }
         if senders > FEW_SENDERS && (is_backed_up || self.pace.is_recovering()) {
-            for topic in self.latest_topics.iter().copied().chain(self.queue.topics().next()) {
-                if let Some(it) = self.senders.get_mut(&topic) {
-                    it.prolong_start(self.round);
-                }
-            }
+            self.senders.prolong_starts(self.round);
         }
     }
 
@@ -449,7 +446,7 @@ impl Multicast {
 
     /// A random one of the packets that this member has published lately, or else its next one.
     fn draw_packet(&self, rng: &mut Prng) -> Option<PacketKey> {
-        let senders = self.latest_topics.iter().filter_map(|topic| self.senders.get(topic));
+        let senders = self.senders.latest();
         let recent = || senders.clone().map(|it| (it.stream(), it.lately(self.round)));
         let count = |packets: &Range<u64>| packets.end - packets.start;
         let mut drawn = rng.below(recent().map(|(_, packets)| count(&packets)).sum());
@@ -459,7 +456,7 @@ impl Multicast {
             (sequence < packets.end).then(|| self.key(stream, sequence))
         });
         packet.or_else(|| {
-            let sender = self.senders.get(&self.queue.topics().next()?)?;
+            let sender = self.senders.get(self.senders.queue().topics().next()?)?;
             Some(self.key(sender.stream(), sender.packets_made()))
         })
     }
@@ -467,7 +464,7 @@ impl Multicast {
     /// Age in rounds of a sender's oldest packet that is missing and delays delivery.
     fn behind(&self, sender: MemberId) -> u8 {
         let streams = self.streams.active().filter(|stream| stream.id.sender == sender);
-        let holes = streams.filter_map(|stream| stream.holes().values().next());
+        let holes = streams.filter_map(|stream| stream.window.holes().values().next());
         let is_recovering = self.pace.is_recovering();
         let ages = holes
             .filter(|hole| is_recovering || !hole.is_kept)

@@ -59,8 +59,6 @@ const REQUESTERS_MAX: usize = 128;
 /// A retry of a start position request waits `1 / BACKOFF_PART` of the time since the first
 /// request.
 const BACKOFF_PART: u32 = 3;
-/// Maximum number of start position requests that a sender answers per round.
-pub(in crate::multicast) const RESPONSES_PER_ROUND: u16 = 1024;
 /// Maximum number of packets scanned for one that is in a subscriber's sample. A longer range is
 /// assumed to contain one.
 const SCAN_PACKETS_MAX: u64 = 4096;
@@ -117,8 +115,7 @@ struct Pending {
 impl Multicast {
     /// Records the start or the end of a subscription by name.
     pub(in crate::multicast) fn track_topic(&mut self, topic: TopicId, now: Instant) {
-        let is_active = self.subscriptions.contains_key(&topic)
-            && self.fractions.get(&topic) != Some(&Rating::NONE);
+        let is_active = self.subscriptions.fraction(topic) != Rating::NONE;
         track(&mut self.starts.get_or_insert_default().topics, topic, is_active, (now, self.round));
     }
 
@@ -198,7 +195,7 @@ impl Multicast {
             true => sequence.saturating_add(1),
             false => sequence.saturating_sub(recent.into()),
         };
-        let skipped = stream.high()..stream.high();
+        let skipped = stream.window.high()..stream.window.high();
         self.start_at(id, StartPoint { skipped, live, is_buffered: false }, cx);
     }
 
@@ -267,7 +264,8 @@ impl Multicast {
         let matches = |it: &Pattern| cx.members.text(topic).is_none_or(|text| it.matches(text));
         let since = self.starts.as_ref().and_then(|starts| starts.since(topic, matches));
         let has_lasted = since.is_some_and(|(_, round)| round <= idle.round);
-        idle.fraction > Rating::NONE && (has_lasted || self.layers.contains_key(&topic))
+        idle.fraction > Rating::NONE
+            && (has_lasted || self.subscriptions.internal_consumer(topic).is_some())
     }
 
     /// Whether to ask the sender for the stream's start position: packets may have been missed, and
@@ -285,14 +283,13 @@ impl Multicast {
     /// Repeats unanswered start position requests, and starts delivery anyway on streams whose
     /// senders stay silent.
     pub(in crate::multicast) fn retry_starts(&mut self, cx: &mut Cx<'_>) {
-        self.responses_left = RESPONSES_PER_ROUND;
         let mut expired = Vec::new();
         for (id, pending) in self.starts.iter_mut().flat_map(|starts| &mut starts.pending) {
             if !pending.is_due(id.sender, cx) {
                 continue;
             }
             // A response gets as many attempts as a missing packet, so more of them under loss.
-            if pending.attempts < self.give_up_rounds {
+            if pending.attempts < self.repair.plan.give_up_rounds() {
                 pending.request(*id, cx);
             } else {
                 expired.push(*id);
@@ -309,8 +306,7 @@ impl Multicast {
         match message {
             Position::Request { stream, age } => {
                 let is_own = (stream.sender, stream.incarnation) == (self.own, self.incarnation);
-                if is_own && self.responses_left > 0 {
-                    self.responses_left -= 1;
+                if is_own && self.repair.ledger.book_position() {
                     let next = self.first_sent_within(stream.topic, age, cx.now);
                     cx.outbox.later(from.address, Position::Response { stream, next }.content());
                 }
@@ -331,7 +327,7 @@ impl Multicast {
             {
                 let quiet = self.config.round * stream.newest.quiet_rounds(self.round);
                 let is_early = quiet > cx.now.since(pending.owed_since);
-                let estimate = if is_early { stream.high() } else { 0 };
+                let estimate = if is_early { stream.window.high() } else { 0 };
                 let first = if owed == u64::MAX { estimate } else { owed };
                 stream.deliver_from = stream.deliver_from.max(first);
             }
@@ -445,12 +441,12 @@ fn track<K: Ord>(since: &mut BTreeMap<K, Since>, key: K, is_active: bool, now: S
 fn can_fetch(stream: &Stream, mut missed: Range<u64>) -> bool {
     // No member holds packets that are older than the ones met here.
     let is_recent = stream.starts_at(missed.end) && stream.deliver_from != NOTHING;
-    let sieve = stream.sieve();
+    let sieve = stream.sampling.sieve();
     let is_thinned = |sequence| sieve.takes(sequence) && !sieve.bears(sequence, stream.load());
     (1..=FETCH_PACKETS_MAX).contains(&missed.end.saturating_sub(missed.start))
         && is_recent
         && !(stream.begins && stream.newest.is_truncated())
-        && missed.all(|sequence| stream.took(sequence) && !is_thinned(sequence))
+        && missed.all(|sequence| stream.sampling.took(sequence) && !is_thinned(sequence))
 }
 
 fn takes_any(sieve: &Sieve, mut packets: Range<u64>) -> bool {

@@ -1,0 +1,53 @@
+//! The sum of the packets that all streams hold, and which evictions were in vain.
+//!
+//! Invariant: the sum is that of the streams' windows. `Multicast::check_invariants` compares them.
+
+use super::held::HeldRun;
+use crate::multicast::streams::slot::Released;
+
+#[derive(Debug, Default)]
+pub(in crate::multicast) struct Buffered {
+    packets: usize,
+    bytes: usize,
+    /// The last round in which each kind of eviction found nothing more to free.
+    exhausted_rounds: [u32; 2],
+}
+
+/// The streams in which an eviction looks for packets.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Victim {
+    Quiet,
+    Largest,
+}
+
+impl Buffered {
+    pub(in crate::multicast) const fn packets(&self) -> usize {
+        self.packets
+    }
+
+    pub(in crate::multicast) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub(in crate::multicast) fn add(&mut self, run: &HeldRun) {
+        self.packets += run.packets();
+        self.bytes += run.bytes();
+    }
+
+    pub(in crate::multicast) const fn remove(&mut self, released: Released) {
+        self.packets -= released.packets;
+        self.bytes -= released.bytes;
+    }
+
+    /// Whether such an eviction has failed in this round. Each takes a scan of the streams, so it
+    /// is not repeated for every packet.
+    pub(super) fn is_exhausted(&self, victim: Victim, round: u32) -> bool {
+        self.exhausted_rounds.get(victim as usize) == Some(&round)
+    }
+
+    pub(super) fn set_exhausted(&mut self, victim: Victim, round: u32) {
+        if let Some(last) = self.exhausted_rounds.get_mut(victim as usize) {
+            *last = round;
+        }
+    }
+}
