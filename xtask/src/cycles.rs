@@ -6,8 +6,9 @@ use std::path::Path;
 
 use crate::tidy::Source;
 
-const CRATES: [&str; 5] = [
+const CRATES: [&str; 6] = [
     "crates/spinglass/src",
+    "crates/spinglass-core/src",
     "crates/spinglass-journal/src",
     "crates/spinglass-mqtt/src",
     "crates/spinglass-node/src",

@@ -8,9 +8,9 @@ use alloc::sync::Arc;
 use core::fmt;
 use core::time::Duration;
 
-use crate::security::crypto::Epoch;
-use crate::security::identity::Chain;
-use crate::security::rules::Policy;
+use crate::crypto::Epoch;
+use crate::crypto::identity::Chain;
+use crate::rules::Policy;
 
 /// The smallest allowed `datagram_bytes`: below it, a packet's signature proof and encryption
 /// overhead leave too little space for content.
@@ -24,8 +24,6 @@ pub const MESSAGE_BYTES_MAX: usize = 16 << 20;
 /// The shortest interval between group key rotations, in nanoseconds: the command takes a second or
 /// two to reach all members, and the old key is accepted for some seconds more.
 const ROTATE_EVERY_MIN_NS: u64 = 10_000_000_000;
-/// The longest region path, in bytes.
-pub(crate) const REGION_BYTES_MAX: usize = 64;
 
 /// A node's settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -52,7 +50,7 @@ pub struct Config {
 }
 
 /// The settings of a member that authenticates with certificates. The trusted root certificates are
-/// held separately, by its [`Crypto`](crate::security::crypto::Crypto).
+/// held separately, by its [`Crypto`](crate::crypto::Crypto).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Security {
     /// This member's own certificates.

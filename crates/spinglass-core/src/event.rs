@@ -9,8 +9,8 @@ use bytes::Bytes;
 use spinglass_summary::Row;
 
 use crate::id::{Incarnation, MemberId, Sequence, StreamId};
-use crate::multicast::format::draft::Draft;
-use crate::multicast::format::stamp::Stamp;
+use crate::message::draft::Draft;
+use crate::message::stamp::Stamp;
 
 /// An event for the application.
 #[derive(Debug, Clone, PartialEq, Eq)]

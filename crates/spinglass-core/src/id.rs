@@ -3,8 +3,7 @@
 use alloc::vec::Vec;
 use core::fmt;
 
-use crate::security::crypto::{Crypto, Domain, Hash, PublicKey};
-use crate::wire::{Malformed, Put as _, Reader};
+use crate::codec::{Malformed, Put as _, Reader};
 
 /// Bytes of the longest name of a member, or of a summary function.
 pub const NAME_BYTES_MAX: usize = 64;
@@ -67,32 +66,7 @@ impl StreamId {
     }
 }
 
-impl MemberId {
-    /// Creates a member id from the hash of the member's public key.
-    #[must_use]
-    pub const fn from_hash(hash: Hash) -> Self {
-        Self(hash.0)
-    }
-
-    /// Derives a member id by hashing the member's public key.
-    pub fn of_key(key: &PublicKey, crypto: &mut dyn Crypto) -> Self {
-        Self::from_hash(crypto.hash(Domain::Member, &key.0))
-    }
-}
-
 impl TopicId {
-    /// Creates a topic id from the hash of the topic's name.
-    #[must_use]
-    pub fn from_hash(hash: Hash) -> Self {
-        let [a, b, c, d, e, f, g, h, ..] = hash.0;
-        Self([a, b, c, d, e, f, g, h]).plain()
-    }
-
-    /// Derives a topic id by hashing the topic's name.
-    pub fn of_text(text: &str, crypto: &mut dyn Crypto) -> Self {
-        Self::from_hash(crypto.hash(Domain::Topic, text.as_bytes()))
-    }
-
     /// Returns the variant of this id whose messages reach every subscriber, including those that
     /// sample only a fraction of the topic.
     #[must_use]

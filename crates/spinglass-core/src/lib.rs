@@ -29,18 +29,24 @@ extern crate alloc;
 extern crate std;
 
 pub mod adhoc;
+mod attributes;
 mod budget;
 mod clock;
+mod codec;
 mod compact;
 mod config;
+pub mod crypto;
 mod error;
 mod event;
 mod id;
 mod interest;
 pub mod members;
+mod message;
 pub mod multicast;
 mod node;
+mod packet;
 mod rng;
+pub mod rules;
 mod security;
 mod stats;
 pub mod table;
@@ -57,7 +63,8 @@ pub use config::{
     DiscoveryConfig, Dissemination, Keep, LinkConfig, MESSAGE_BYTES_MAX, MembersConfig,
     MulticastConfig, ObjectsConfig, Reliability, Security, Start, TableConfig,
 };
-pub use error::{NodeError, PublishError};
+pub use crypto::identity;
+pub use error::{DirectiveError, NodeError, PublishError};
 pub use event::{
     DESTINATIONS_MAX, Datagram, Destinations, DownReason, Event, Gap, Member, Message, Offence,
     Reject, Transmit,
@@ -67,9 +74,8 @@ pub use interest::demand::{Demand, DemandKind};
 pub use interest::load::Load;
 pub use interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 pub use interest::share::{NoShare, Rating, Share, Sieve};
-pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
-pub use multicast::format::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
+pub use message::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
 pub use multicast::{MessageBatch, plan};
 pub use node::call::Call;
 pub use node::driver::{Driver, Host};
@@ -77,8 +83,9 @@ pub use node::record;
 pub use node::{DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, REPLY_PORT_TTL, Signal};
 pub use rng::Prng;
 pub use security::trust::Denied;
-pub use security::{crypto, directives, epochs, equivocation, handshake, identity, rules};
+pub use security::{directives, epochs, equivocation, handshake};
 pub use stats::{LimitStats, Stats};
+pub use table::SEEDS_MAX;
 pub use table::{object, query};
 pub use time::{Instant, Now};
 pub use trace::{Seen, Sighting};

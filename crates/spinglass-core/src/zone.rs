@@ -4,12 +4,13 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use core::fmt;
 
-use crate::config::REGION_BYTES_MAX;
-use crate::wire::{Malformed, Reader};
+use crate::codec::{Malformed, Reader};
 
 /// Maximum number of segments in a zone path. An agent holds one table per segment, plus the
 /// root's.
 pub const DEPTH_MAX: usize = 8;
+/// The longest region path, in bytes.
+pub(crate) const REGION_BYTES_MAX: usize = 64;
 
 /// A zone's path: names between slashes, the root being `/` alone.
 ///

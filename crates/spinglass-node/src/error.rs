@@ -289,7 +289,7 @@ pub enum SyncError {
 pub enum DirectiveError {
     /// The local node refused to issue the signed fleet-wide command (directive).
     #[error(transparent)]
-    Refused(#[from] spinglass_core::directives::DirectiveError),
+    Refused(#[from] spinglass_core::DirectiveError),
     /// The node was closed or dropped.
     #[error("this member has left the group")]
     Closed,

@@ -6,7 +6,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_core::directives::{DirectiveError, NewDirective};
+use spinglass_core::DirectiveError;
+use spinglass_core::directives::NewDirective;
 use spinglass_core::rules::{ActionPattern, Effect, NamePattern, Policy, Rule};
 use spinglass_core::table::{Kind, ZonePath};
 use spinglass_core::{

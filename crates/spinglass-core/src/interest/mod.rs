@@ -29,12 +29,12 @@ use core::iter::Take;
 
 use spinglass_summary::{Row, Value};
 
+use crate::codec::{Put, Reader};
 use crate::id::TopicId;
 use crate::interest::load::Load;
 use crate::interest::pattern::{Matching, Pattern, Tag};
 use crate::interest::share::{Rating, Share};
 use crate::rng::mix;
-use crate::wire::{Put, Reader};
 
 /// The row attribute that holds the subscriptions.
 pub(crate) const TOPICS: &str = "&topics";

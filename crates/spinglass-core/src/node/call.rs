@@ -18,7 +18,7 @@ use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::Pattern;
 use crate::interest::share::Rating;
 use crate::members::path::PathQuestion;
-use crate::multicast::format::draft::Draft;
+use crate::message::draft::Draft;
 use crate::node::Node;
 use crate::node::record::Argument;
 use crate::security::directives::NewDirective;

@@ -4,12 +4,12 @@ use core::time::Duration;
 
 use super::Node;
 use crate::config::Config;
+use crate::crypto::Hash;
 use crate::event::Reject;
 use crate::id::MemberId;
 use crate::members::detector::{Detector, DetectorCx};
 use crate::multicast::history::ZONE_PROBE;
 use crate::rng::Prng;
-use crate::security::crypto::Hash;
 use crate::table::{Inventory, RowKey};
 use crate::time::Instant;
 use crate::timer::Timer;

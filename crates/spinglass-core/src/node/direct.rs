@@ -10,9 +10,9 @@ use core::net::SocketAddr;
 
 use super::{Node, Signal};
 use crate::Reject;
+use crate::crypto::Signature;
 use crate::id::MemberId;
 use crate::members::RECORD_BYTES_MAX;
-use crate::security::crypto::Signature;
 use crate::time::{Instant, Now};
 use crate::transport::{Sent, Traffic, Unicast, cost, frame_cost};
 use crate::wire::frame::FRAME_HEADER_BYTES;

@@ -12,18 +12,17 @@ use spinglass_summary::Row;
 
 use super::Node;
 use super::revocations::Lists;
+use crate::crypto::{Crypto, Domain, Epoch, Hash};
+use crate::error::DirectiveError;
 use crate::event::{Event, Reject};
 use crate::id::{MemberId, TopicId};
 use crate::members::Members;
 use crate::multicast::Multicast;
 use crate::multicast::receiving::delivery::InternalConsumer;
-use crate::security::crypto::{Crypto, Domain, Epoch, Hash};
-use crate::security::directives::{
-    self, BODY_BYTES_MAX, Body, Directive, DirectiveError, NewDirective,
-};
+use crate::rules::{NamePattern, Policy};
+use crate::security::directives::{self, BODY_BYTES_MAX, Body, Directive, NewDirective};
 use crate::security::epochs::{Asker, Epochs, KeyAsk, KeyGive, byte};
 use crate::security::handshake::{Handshake, Rank};
-use crate::security::rules::{NamePattern, Policy};
 use crate::table::object::{ObjectName, ObjectState};
 use crate::table::{TableCx, TableRow, UnverifiedRow, row_name};
 use crate::time::{Instant, Now};

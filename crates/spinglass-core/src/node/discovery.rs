@@ -5,10 +5,10 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::Node;
+use crate::crypto::Hash;
 use crate::id::MemberId;
 use crate::members::discovery::Discovery;
 use crate::rng::Prng;
-use crate::security::crypto::Hash;
 use crate::table::RowKey;
 use crate::time::{Instant, Now};
 use crate::timer::Timer;

@@ -4,10 +4,10 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::Node;
+use crate::crypto::PublicKey;
 use crate::event::{Event, Offence, Reject, Transmit};
 use crate::id::MemberId;
 use crate::multicast::Cx;
-use crate::security::crypto::PublicKey;
 use crate::security::equivocation::{Exhibit, ExhibitRef, PROOF_FANOUT, Proof, Proven};
 use crate::table::TableCx;
 use crate::time::Now;
@@ -170,7 +170,7 @@ impl Node {
             let own = self.own.clone();
             frame::put_record(|buffer| own.encode(buffer), buffer);
         }
-        let limit = self.config.get().link.datagram_bytes - crate::security::crypto::TAG_BYTES;
+        let limit = self.config.get().link.datagram_bytes - crate::crypto::TAG_BYTES;
         let mut written = 0;
         for exhibit in &exhibits {
             if buffer.len() + exhibit.frame_bytes() > limit {

@@ -5,9 +5,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::Node;
+use crate::crypto::Signature;
 use crate::event::Reject;
 use crate::id::MemberId;
-use crate::security::crypto::Signature;
 use crate::security::directives::{self, Directive};
 use crate::security::epochs::byte;
 use crate::security::handshake::{self, Asked, Nonce, Petition, Strange, Welcome};
@@ -130,9 +130,9 @@ impl Node {
         let rank = directives.rank(&mut *self.crypto);
         Ok(Petition {
             nonce: Nonce([0; 16]),
-            cookie: crate::security::crypto::Hash::default(),
+            cookie: crate::crypto::Hash::default(),
             rank,
-            offer: crate::security::crypto::Offer([0; 32]),
+            offer: crate::crypto::Offer([0; 32]),
             chain,
             signature: Signature([0; 64]),
         })

@@ -6,7 +6,8 @@ use core::time::Duration;
 use super::Node;
 use crate::event::{Event, Gap, Reject};
 use crate::id::{MemberId, TopicId};
-use crate::multicast::history::{Contact, HistoryMessage, Sibling};
+use crate::members::detector::Contact;
+use crate::multicast::history::{HistoryMessage, Sibling};
 use crate::multicast::{Cx, HistoryKind, Multicast, SendProgress};
 use crate::time::{Instant, Now};
 

@@ -6,10 +6,10 @@ use alloc::vec::Vec;
 
 use super::{Identity, Node};
 use crate::budget::take_one;
+use crate::crypto::Hash;
 use crate::event::Reject;
 use crate::id::MemberId;
 use crate::members::{Learned, MemberRecord, RecordPool, UnverifiedRecord};
-use crate::security::crypto::Hash;
 use crate::time::Now;
 use crate::wire::Reader;
 use crate::wire::frame::WHO_IS_MAX;

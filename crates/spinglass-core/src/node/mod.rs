@@ -16,6 +16,7 @@ use smallvec::SmallVec;
 
 use crate::clock::Clock;
 use crate::config::{Checked, Config, ConfigError};
+use crate::crypto::{Crypto, Epoch, Hash, Salt, TAG_BYTES};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Reject};
 use crate::id::{Incarnation, MemberId, TopicId};
@@ -24,12 +25,11 @@ use crate::members::detector::Detector;
 use crate::members::discovery::Discovery;
 use crate::members::path::Paths;
 use crate::members::{MemberRecord, Members};
-use crate::multicast::format::draft::Draft;
+use crate::message::draft::Draft;
 use crate::multicast::receiving::delivery::{Deliveries, InternalConsumer};
 use crate::multicast::{Candidate, Cx, Digest, MessageBatch, Multicast};
 use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
-use crate::security::crypto::{Crypto, Epoch, Hash, Salt, TAG_BYTES};
 use crate::security::equivocation::Equivocators;
 use crate::security::handshake::Handshake;
 use crate::security::trust::Trust;
@@ -442,7 +442,9 @@ impl Node {
             }
             draft.check().map_err(PublishError::TooLarge)?;
             if let Some(trust) = &mut node.trust {
-                trust.check_publish(topic, &node.members).map_err(PublishError::Denied)?;
+                trust
+                    .check_publish(topic, node.members.text(topic))
+                    .map_err(PublishError::Denied)?;
             }
             node.multicast.begin_pace(node.members.count(), now.monotonic);
             let room = node.multicast.check_room(topic, draft.bytes());

@@ -11,10 +11,10 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::Node;
+use crate::crypto::Salt;
 use crate::event::Reject;
 use crate::id::MemberId;
 use crate::members::MemberRecord;
-use crate::security::crypto::Salt;
 use crate::table::ZonePath;
 
 /// Further members are refused as earlier ones are forgotten.

@@ -7,12 +7,12 @@ use bytes::{Bytes, BytesMut};
 use smallvec::SmallVec;
 
 use super::{FEW, Node};
+use crate::crypto::Domain;
 use crate::event::Reject;
 use crate::id::{MemberId, StreamId};
 use crate::multicast::{
     Candidate, Cx, ENVELOPE_BYTES, Hop, PacketRef, Reassembled, UNSHARED_BYTES, Via,
 };
-use crate::security::crypto::Domain;
 use crate::time::Now;
 use crate::transport::cost;
 use crate::wire::frame::{Data, PacketKind};

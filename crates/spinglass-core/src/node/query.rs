@@ -2,10 +2,10 @@
 
 use super::Node;
 use crate::config::Config;
+use crate::crypto::TAG_BYTES;
 use crate::event::Reject;
 use crate::members::RECORD_BYTES_MAX;
 use crate::rng::Prng;
-use crate::security::crypto::TAG_BYTES;
 use crate::table::query::{Answer, AskError, Message, Queries, QueryCx, Question, QuestionId};
 use crate::time::{Instant, Now};
 use crate::timer::Timer;

@@ -2,7 +2,7 @@
 //! cryptography, never a key.
 //!
 //! A recording is a sequence of entries. [`Driver`](crate::Driver) writes the calls with their
-//! arguments, and the outputs. The host wraps its [`Crypto`](crate::security::crypto::Crypto) so
+//! arguments, and the outputs. The host wraps its [`Crypto`](crate::crypto::Crypto) so
 //! that the answers are written, too, each after the call that needed it. Replay makes the same
 //! calls, feeds the recorded answers back, and compares every output: frames before they are
 //! sealed, destinations, events.
@@ -29,8 +29,8 @@ use core::net::SocketAddr;
 pub(crate) use self::arguments::Argument;
 pub use self::codec::is_cut_off;
 pub use self::entry::Entry;
+use crate::crypto::PublicKey;
 use crate::event::{Datagram, Event};
-use crate::security::crypto::PublicKey;
 use crate::time::Now;
 
 /// The crate version written to new recordings. Other versions may behave differently on the same

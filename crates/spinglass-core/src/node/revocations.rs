@@ -11,9 +11,10 @@ use alloc::vec::Vec;
 use bytes::Bytes;
 
 use super::Node;
-use crate::security::crypto::Hash;
-use crate::security::directives::{Directive, DirectiveError, list_name};
-use crate::security::identity::Refusal;
+use crate::crypto::Hash;
+use crate::crypto::identity::Refusal;
+use crate::error::DirectiveError;
+use crate::security::directives::{Directive, list_name};
 use crate::time::Now;
 
 /// The newest lists that directives have brought, by the names of their rows.

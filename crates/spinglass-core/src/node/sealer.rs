@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use smallvec::SmallVec;
 
 use super::transmit::RUN_BYTES_MAX;
+use crate::crypto::Crypto;
 use crate::multicast::{Fragments, HeldRef};
-use crate::security::crypto::Crypto;
 use crate::transport::cost;
 use crate::wire::frame::types::FRAGMENT;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, Role};

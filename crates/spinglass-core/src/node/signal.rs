@@ -10,9 +10,9 @@ use core::net::SocketAddr;
 
 use super::Node;
 use crate::Reject;
+use crate::crypto::{Signature, TAG_BYTES};
 use crate::id::MemberId;
 use crate::members::MemberRecord;
-use crate::security::crypto::{Signature, TAG_BYTES};
 use crate::time::Now;
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES};

@@ -13,11 +13,11 @@ use spinglass_summary::{Function, Name, Value};
 
 use super::{Identity, Node};
 use crate::config::Config;
+use crate::crypto::{Crypto, Hash};
 use crate::event::{Event, Reject};
 use crate::id::{Incarnation, MemberId};
 use crate::rng::Prng;
-use crate::security::crypto::{Crypto, Hash};
-use crate::security::rules::Action;
+use crate::rules::Action;
 use crate::table::{
     NEWS_WAIT_PARTS, NewFunction, Own, RowKey, RowPool, SetError, Table, TableCx, TableRow,
     UnverifiedRow, VIA, ZonePath,

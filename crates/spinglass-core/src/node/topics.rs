@@ -42,7 +42,7 @@ impl Node {
     pub fn subscribe(&mut self, now: Now, topic: TopicId, start: Start) -> Result<(), Denied> {
         self.input(now, |node| {
             if let Some(trust) = &node.trust {
-                trust.check_subscribe(topic, &node.members)?;
+                trust.check_subscribe(node.members.text(topic))?;
             }
             node.multicast.subscribe(topic, start, &mut cx!(node, now.monotonic));
             node.on_interest_changed();
@@ -254,7 +254,7 @@ impl Node {
         let Some(text) = self.members.text(topic).cloned() else { return };
         let members = &self.members;
         let allowed = !self.multicast.is_layer(topic)
-            && self.trust.as_ref().is_none_or(|it| it.check_subscribe(topic, members).is_ok());
+            && self.trust.as_ref().is_none_or(|it| it.check_subscribe(members.text(topic)).is_ok());
         self.multicast.resolve(topic, &text, allowed, &mut cx!(self, now));
     }
 

@@ -371,7 +371,7 @@ impl Node {
     }
 
     pub(super) fn control_bytes_max(&self) -> usize {
-        control_datagram(self.config.get()) - crate::security::crypto::TAG_BYTES
+        control_datagram(self.config.get()) - crate::crypto::TAG_BYTES
     }
 
     /// Writes a digest for `to`, of the streams in `only` or of the recently active ones. Returns

@@ -5,13 +5,13 @@ use core::net::SocketAddr;
 
 use super::{Identity, Node};
 use crate::config::{Config, Security};
+use crate::crypto::identity::{Certified, Chain, SpiffeId};
+use crate::crypto::{Crypto, Hash};
 use crate::error::NodeError;
 use crate::event::{Destinations, Reject};
 use crate::id::{MemberId, StreamId};
 use crate::members::MemberRecord;
-use crate::security::crypto::{Crypto, Hash};
-use crate::security::identity::{Certified, Chain, SpiffeId};
-use crate::security::rules::{Action, Policy};
+use crate::rules::{Action, Policy};
 use crate::security::trust::{Holder, Trust, chain_bytes_max};
 use crate::table::UnverifiedRow;
 use crate::time::{Instant, Now};
@@ -93,7 +93,8 @@ impl Node {
                     // A directive's right is checked on its row, and a notice needs none.
                     return trust.check(sender, now.wall_s()).map(|_| ());
                 }
-                trust.check_origin(stream, &self.members, now.wall_s())
+                let text = || self.members.text(stream.topic).cloned();
+                trust.check_origin(stream, text, now.wall_s())
             }
             _ => Ok(()),
         }
@@ -153,7 +154,8 @@ impl Node {
             let holder = own_holder(config, &security.chain, identity, now, &mut *node.crypto)?;
             let hash = holder.certified.hash();
             let is_new = node.own.certificate != Some(hash);
-            trust.renew(holder, security.policy.as_ref(), &mut *node.crypto)?;
+            let policy = security.policy.as_ref();
+            trust.renew(holder, policy, &mut *node.crypto).map_err(NodeError::Denied)?;
             if is_new {
                 // Others learn of it by a newer record.
                 node.link.renew(&mut *node.crypto);

@@ -16,17 +16,13 @@
 
 use alloc::format;
 use alloc::string::{String, ToString as _};
-use core::fmt;
 use core::time::Duration;
 
 use bytes::Bytes;
 use spinglass_summary::{Name, Row, RowBuilder, Value};
 
-use crate::security::crypto::Hash;
-use crate::security::identity::Refusal;
-use crate::security::rules::{Action, NamePattern, Policy};
-use crate::security::trust::Denied;
-use crate::table::SetError;
+use crate::crypto::Hash;
+use crate::rules::{Action, NamePattern, Policy};
 use crate::wire::table::object_name::ObjectName;
 
 /// Maximum number of fleet-wide commands (directives) held, including withdrawn ones. When full,
@@ -117,67 +113,6 @@ pub enum NewDirective {
     /// Drop all table rows signed until now, at every member.
     Clear,
 }
-
-/// Why a fleet-wide command (directive) was not published. Nothing changed, except that this member
-/// applies a valid revocation list even if the table rejects its directive.
-#[derive(Debug, Clone, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum DirectiveError {
-    /// This member is not in certified mode, so others could not check whether it may give
-    /// directives.
-    NotCertified,
-    /// The access rules do not allow this member to give the directive.
-    Denied(Denied),
-    /// A rotation of the group key is already in progress.
-    UnderWay,
-    /// The list of revocations is malformed, or this member holds too many lists.
-    List(Refusal),
-    /// No access rules are configured, so no member is authorized to replace the rules.
-    NoRules,
-    /// No directive in force matches the one that was to be withdrawn.
-    NoSuchOrder,
-    /// This member's `Crypto` implementation cannot generate a new group key.
-    NoKey,
-    /// The directive's row could not be stored in the membership table.
-    Table(SetError),
-    /// A new key was asked for while this member still lacks a list of revocations or rules that
-    /// another has given.
-    ListMissing,
-}
-
-impl fmt::Display for DirectiveError {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::NotCertified => formatter.write_str(
-                "directives need certificates, which prove who issued them: start \
-                 this member with --certificate and --trust",
-            ),
-            Self::Denied(denied) => write!(formatter, "this member may not give it: {denied}"),
-            Self::UnderWay => formatter.write_str(
-                "the group is moving to a new key at this moment: wait some seconds, and try again",
-            ),
-            Self::List(refusal) => write!(formatter, "the list of revocations: {refusal}"),
-            Self::NoRules => formatter.write_str(
-                "rules by directive need rules in every member's configuration that say who may \
-                 give them: start members with --policy, and allow somebody to `govern`",
-            ),
-            Self::NoSuchOrder => formatter.write_str("there is no such directive to lift"),
-            Self::NoKey => formatter.write_str("this member can't draw a key"),
-            Self::Table(SetError::Closed) => write!(
-                formatter,
-                "the fleet holds {DIRECTIVES_MAX} directives, which is the limit: lift bans, or \
-                 replace several by one with a pattern, and try again in a minute"
-            ),
-            Self::Table(error) => error.fmt(formatter),
-            Self::ListMissing => formatter.write_str(
-                "a list of revocations or rules has not arrived here yet, so a member that it \
-                 locks out would get the new key: try again soon, or give it here again",
-            ),
-        }
-    }
-}
-
-impl core::error::Error for DirectiveError {}
 
 fn name(text: &str) -> Name {
     Name::new(text).expect("the name is valid")

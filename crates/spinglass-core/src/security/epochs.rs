@@ -19,11 +19,13 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use crate::budget::take_one;
+use crate::crypto::{Crypto, Epoch, Hash, Offer};
 use crate::id::MemberId;
-use crate::security::crypto::{Crypto, Epoch, Hash, Offer, PublicKey, SealedKey, Signature};
 use crate::security::handshake::Rank;
+use crate::wire::Put;
 use crate::wire::link::Link;
-use crate::wire::{Malformed, Put, Reader};
+use crate::wire::security::keys::context;
+pub use crate::wire::security::keys::{KeyAsk, KeyGive};
 
 /// Rounds between getting a new group key and encrypting with it. With too few, members that lack
 /// the key miss datagrams and need repairs; with too many, an evicted member reads on.
@@ -45,91 +47,6 @@ const WAITING_MAX: usize = 64;
 /// Maximum number of group key requests answered per round: each takes a signature check and an
 /// encryption, some 10 ms in all.
 const GIVEN_PER_ROUND: u32 = 64;
-
-/// The domain separation tag that keeps a group key request's signature from being valid for other
-/// messages.
-const ASK_DOMAIN: &[u8] = b"spinglass key ask v1";
-
-/// A signed request for one generation (epoch) of the group key.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KeyAsk {
-    /// The generation number of the requested group key.
-    pub epoch: u32,
-    /// The requester's ephemeral public key, to which the group key is to be encrypted.
-    pub offer: Offer,
-    /// The requester's signature, needed because any holder of the group key can encrypt datagrams
-    /// in another member's name.
-    pub signature: Signature,
-}
-
-/// The reply to a group key request, with the key encrypted for the requester.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct KeyGive {
-    /// The generation number of the enclosed group key.
-    pub epoch: u32,
-    /// The group key, encrypted to the requester's ephemeral public key.
-    pub sealed: SealedKey,
-}
-
-/// Returns the bytes that a group key request's signature covers, and that the reply authenticates.
-fn context(epoch: u32, offer: &Offer, asker: MemberId) -> Vec<u8> {
-    let mut bytes = Vec::with_capacity(ASK_DOMAIN.len() + 52);
-    bytes.put(ASK_DOMAIN);
-    bytes.put_u32(epoch);
-    bytes.put(&offer.0);
-    bytes.put(&asker.0);
-    bytes
-}
-
-impl KeyAsk {
-    /// Creates this member's signed request for the group key of `epoch`, to be encrypted to
-    /// `offer`.
-    pub fn sign(epoch: u32, offer: Offer, own: MemberId, crypto: &mut dyn Crypto) -> Self {
-        let signature = crypto.sign(&context(epoch, &offer, own));
-        Self { epoch, offer, signature }
-    }
-
-    /// Parses a group key request from a frame body, without checking its signature.
-    ///
-    /// # Errors
-    /// The body is malformed.
-    pub fn parse(body: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(body);
-        let (epoch, offer) = (reader.u32()?, Offer(reader.array()?));
-        let signature = Signature(reader.array()?);
-        if reader.is_empty() { Ok(Self { epoch, offer, signature }) } else { Err(Malformed) }
-    }
-
-    /// Appends the group key request's wire encoding to `buffer`.
-    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer.put_u32(self.epoch);
-        buffer.put(&self.offer.0);
-        buffer.put(&self.signature.0);
-    }
-
-    /// Whether the member with this id and public key signed the request.
-    pub(crate) fn is_of(&self, id: MemberId, key: &PublicKey, crypto: &mut dyn Crypto) -> bool {
-        crypto.verify(key, &context(self.epoch, &self.offer, id), &self.signature)
-    }
-}
-
-impl KeyGive {
-    /// Parses the reply to a group key request from a frame body.
-    ///
-    /// # Errors
-    /// The body is malformed.
-    pub fn parse(body: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(body);
-        let (epoch, sealed) = (reader.u32()?, SealedKey(reader.array()?));
-        if reader.is_empty() { Ok(Self { epoch, sealed }) } else { Err(Malformed) }
-    }
-
-    /// Appends the epoch number and the encrypted group key to `buffer`.
-    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer.put_u32(self.epoch);
-        buffer.put(&self.sealed.0);
-    }
-}
 
 /// This member's progress in the latest announced rotation of the group key.
 #[derive(Debug, Clone, Copy)]

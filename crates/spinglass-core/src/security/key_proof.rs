@@ -2,9 +2,9 @@
 
 use alloc::vec::Vec;
 
-use crate::security::handshake::{Nonce, STRANGER, STRANGER_BYTES_MAX};
-use crate::security::identity::Chain;
+use crate::crypto::identity::Chain;
 use crate::wire::link::VERSION;
+use crate::wire::security::handshake::{Nonce, STRANGER, STRANGER_BYTES_MAX};
 use crate::wire::{Malformed, Put as _, Reader};
 
 /// The directive that has named a group key, sent before the `Welcome` with that key. It is no

@@ -6,7 +6,7 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use crate::members::discovery::Seeds;
+use super::seeds::Seeds;
 use crate::rng::Prng;
 
 /// Maximum number of addresses remembered for the representatives of zones whose rows were dropped

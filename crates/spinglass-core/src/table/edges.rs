@@ -12,12 +12,11 @@ use spinglass_summary::{Row, Value};
 
 use super::level::{Level, Line};
 use super::{Table, ZonePath};
+use crate::attributes::VIA;
 use crate::interest;
-use crate::members::MemberRecord;
+use crate::wire::members::record::MemberRecord;
 use crate::wire::table::row::{Kind, TableRow, addresses};
 
-/// The attribute that lists the addresses of an edge member's forwarders.
-pub const VIA: &str = "&via";
 /// The number of forwarders that an edge member names.
 pub const FORWARDERS: usize = 2;
 

@@ -54,6 +54,7 @@ mod rejoin;
 mod remote_zones;
 mod revival;
 mod round_budget;
+mod seeds;
 mod text;
 
 use alloc::boxed::Box;
@@ -69,6 +70,8 @@ pub use spinglass_summary::{
     Budget, Filter, Function, Name, Query, Row, RowBuilder, SqlError, Time, Value,
 };
 
+use crate::attributes::CAPPED;
+pub use crate::attributes::{VIA, is_reserved};
 pub use crate::wire::table::gossip::{Inventory, InventoryLine, LINES_MAX, TableDigest, Want};
 pub(crate) use crate::wire::table::row::ROW_BYTES_MAX;
 pub(crate) use crate::wire::table::row::name_of as row_name;
@@ -77,7 +80,7 @@ pub use crate::wire::table::row::{
 };
 pub use crate::zone::{DEPTH_MAX, PathError, ZonePath};
 pub use discovery::ACQUAINTANCES_MAX;
-pub use edges::{FORWARDERS, VIA};
+pub use edges::FORWARDERS;
 pub use functions::{CORE, CORE_SQL, InForce, Summary, SummaryError};
 pub(crate) use gossip::SKEW_MAX_MS;
 pub use lost::LostZone;
@@ -86,13 +89,14 @@ pub use policies::{POLICY_PREFIX, parse_policy};
 pub use reading::{AgedRow, Excerpt};
 pub(crate) use reading::{Route, proving, regions_below};
 pub(crate) use region::member;
+pub use seeds::SEEDS_MAX;
 pub use text::NewFunction;
 
 use crate::config::TableConfig;
+use crate::crypto::Crypto;
 use crate::id::Incarnation;
-use crate::interest::{Interest, TOPICS};
+use crate::interest::Interest;
 use crate::rng::Prng;
-use crate::security::crypto::Crypto;
 use crate::security::trust::Denied;
 use crate::stats::Stats;
 use crate::table::object::{ObjectError, ObjectName};
@@ -106,18 +110,6 @@ use joining::Join;
 use level::Level;
 use own_row::OwnRow;
 use round_budget::RoundBudget;
-
-/// The names of the reserved row attributes, which the agent maintains and users cannot set.
-pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
-/// Name of the attribute that ranks candidates for zone representative, lowest first: 1 for an
-/// agent that caps its receive rate and for an edge zone.
-const CAPPED: &str = "capped";
-
-/// Whether the agent itself sets the attribute of this name.
-#[must_use]
-pub fn is_reserved(name: &str) -> bool {
-    RESERVED.contains(&name)
-}
 
 /// The wall clock, cryptography, outbox and counters that the membership table borrows while it
 /// processes one input.

@@ -10,8 +10,8 @@
 use core::net::SocketAddr;
 
 use super::{Inventory, InventoryLine, Kind, RowKey, Table, TableCx, UnverifiedRow};
-use crate::members::MemberRecord;
 use crate::wire::frame::types::Frame;
+use crate::wire::members::record::MemberRecord;
 use crate::wire::table::row::Version;
 
 impl Inventory {

@@ -138,7 +138,7 @@ impl Texts {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::security::crypto::Hash;
+    use crate::crypto::Hash;
 
     /// The change counter must advance with the cached SQL, because agents recompute a zone's
     /// summary only after a counted change.

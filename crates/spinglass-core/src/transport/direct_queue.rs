@@ -7,9 +7,9 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
 use super::queue::cost;
-use crate::table::object::PIECE_BYTES;
 use crate::time::Instant;
 use crate::wire::frame::FRAME_HEADER_BYTES;
+use crate::wire::table::object_name::PIECE_BYTES;
 
 /// Maximum number of unicast datagrams queued for one peer. Further ones are dropped.
 const DATAGRAMS_MAX: usize = 1024;

@@ -11,8 +11,9 @@ use core::ops::Bound;
 use core::time::Duration;
 
 use crate::id::StreamId;
-use crate::multicast::{ENVELOPE_BYTES, Held};
+use crate::packet::held::Held;
 use crate::time::Instant;
+use crate::wire::frame::ENVELOPE_BYTES;
 use crate::wire::frame::{PacketKind, ReplyPort, Role};
 
 /// Maximum bytes queued for one network path; `FLOWS_MAX` limits the number of flows. Further data

@@ -163,7 +163,7 @@ mod tests {
 
     use super::*;
     use crate::id::TopicId;
-    use crate::multicast::Held;
+    use crate::packet::held::Held;
     use crate::rng::Prng;
 
     fn push(unconfirmed: &mut Unconfirmed, topic: usize, sequence: u64) -> StreamId {

@@ -2,8 +2,8 @@
 
 use core::net::SocketAddr;
 
+use crate::crypto::Epoch;
 use crate::id::MemberId;
-use crate::security::crypto::Epoch;
 use crate::wire::frame::ReplyPort;
 
 /// The sender, source address and key generation of the datagram whose frames are being processed.

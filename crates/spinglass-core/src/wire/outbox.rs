@@ -13,15 +13,15 @@ use super::members::record::MemberRecord;
 use super::multicast::digest::Solicit;
 use super::origin::Peer;
 use super::table::row::TableRow;
+use crate::crypto::Epoch;
 use crate::event::{Destinations, Transmit};
 use crate::id::{MemberId, StreamId};
-use crate::security::crypto::Epoch;
-use crate::security::equivocation::Exhibit;
-use crate::security::handshake::Strange;
 use crate::wire::frame::ReplyPort;
 use crate::wire::frame::types::Frame;
 use crate::wire::jumbo::MtuFrame;
 use crate::wire::members::path;
+use crate::wire::security::exhibit::Exhibit;
+use crate::wire::security::handshake::Strange;
 use crate::wire::table::object;
 
 /// Maximum number of waiting control messages. When full, the oldest is dropped: gossip repeats

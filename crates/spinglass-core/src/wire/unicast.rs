@@ -2,8 +2,8 @@
 
 use alloc::vec::Vec;
 
+use crate::crypto::Signature;
 use crate::id::MemberId;
-use crate::security::crypto::Signature;
 use crate::wire::{Malformed, Put as _, Reader};
 
 /// The frame body of a signed point-to-point datagram: its recipient, signature and payload.

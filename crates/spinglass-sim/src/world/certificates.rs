@@ -1,8 +1,9 @@
 //! Certified mode: the members' certificates, good and bad ones.
 
 use bytes::Bytes;
+use spinglass_core::DirectiveError;
 use spinglass_core::crypto::PublicKey;
-use spinglass_core::directives::{DirectiveError, NewDirective};
+use spinglass_core::directives::NewDirective;
 use spinglass_core::identity::{Chain, Scope, SpiffeId};
 use spinglass_core::table::ZonePath;
 use spinglass_core::{Checked, NodeError, Security, TopicId};

@@ -1,6 +1,5 @@
 //! An agent's own health, judged by its probes, and the time at which a removed agent may return.
 
-use crate::multicast::history::Contact;
 use crate::table::Table;
 
 /// The number of healthy failure detector ticks that clears an agent's rejoin delay. A tick is
@@ -32,6 +31,18 @@ const LOSS_MEMORY: i32 = 8;
 /// 100 ln(0.85 / loss) and 100 ln((1 - loss) / 0.15).
 const WEIGHTS: [(i32, i32); 7] =
     [(214, 179), (145, 167), (104, 154), (75, 139), (53, 120), (35, 98), (19, 69)];
+
+/// This member's contact with its region, as the failure detector sees it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Contact {
+    Good,
+    /// A third of its probes or more are unanswered.
+    Poor,
+    /// None is answered.
+    Lost,
+    /// Others answer, but have removed it.
+    Removed,
+}
 
 /// This agent's own connectivity, judged by the answers to its probes. It decides when the agent
 /// may rejoin after a removal.

@@ -45,12 +45,12 @@ use core::time::Duration;
 pub(crate) use crate::wire::members::accusation::ACCUSATIONS_MAX;
 pub use crate::wire::members::accusation::{Accusation, Verdict, accuse, is_genuine};
 
+pub(crate) use self::health::Contact;
 use crate::config::DetectorConfig;
+use crate::crypto::Crypto;
 use crate::event::Reject;
 use crate::id::Incarnation;
-use crate::multicast::history::Contact;
 use crate::rng::Prng;
-use crate::security::crypto::Crypto;
 use crate::stats::Stats;
 use crate::table::{Inventory, RowKey, Table};
 use crate::time::Instant;

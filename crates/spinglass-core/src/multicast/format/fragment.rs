@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use core::ops::Range;
 
 use crate::multicast::ENVELOPE_BYTES;
-use crate::multicast::retention::held::HeldRef;
+use crate::packet::held::HeldRef;
 use crate::wire::Put as _;
 use crate::wire::frame::{FRAME_HEADER_BYTES, Role};
 use crate::wire::multicast::fragment::{

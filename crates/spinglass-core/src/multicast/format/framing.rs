@@ -12,11 +12,11 @@ use core::ops::Range;
 use bytes::{Buf, Bytes};
 use spinglass_summary::Row;
 
-use super::draft::{Draft, HEADERS_BYTES_MAX};
-use super::stamp::Stamp;
 use crate::config::MESSAGE_BYTES_MAX;
 use crate::event::Message;
 use crate::id::{Sequence, StreamId};
+use crate::message::draft::{Draft, HEADERS_BYTES_MAX};
+use crate::message::stamp::Stamp;
 use crate::time::Instant;
 use crate::wire::multicast::packet::NO_FIRST;
 use crate::wire::{Put, Reader};

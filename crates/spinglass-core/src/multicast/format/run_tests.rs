@@ -4,15 +4,15 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use super::fragment::Fragments;
-use super::proof::RunProof;
 use crate::multicast::receiving::reassembly::{Reassembled, Reassembly};
-use crate::multicast::retention::held::HeldRun;
 use crate::multicast::retention::held_runs::HeldRuns;
-use crate::multicast::retention::pool::Pool;
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::{
     Assembler, Framer, Hop, NO_FIRST, PacketHeader, PacketRef, Via, sign_burst,
 };
+use crate::packet::held::HeldRun;
+use crate::packet::pool::Pool;
+use crate::packet::proof::RunProof;
 use crate::table::object::tests::Checksum;
 use crate::wire::Malformed;
 use crate::wire::frame::Role;

@@ -7,6 +7,7 @@ use core::ops::Range;
 use core::time::Duration;
 
 use super::ago;
+use crate::members::detector::Contact;
 use crate::table::ZonePath;
 use crate::time::Instant;
 
@@ -65,18 +66,6 @@ impl Notice {
         notice.take_if(|it| it.sent > it.repeats);
         Some(age)
     }
-}
-
-/// This member's contact with its region, as the failure detector sees it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Contact {
-    Good,
-    /// A third of its probes or more are unanswered.
-    Poor,
-    /// None is answered.
-    Lost,
-    /// Others answer, but have removed it.
-    Removed,
 }
 
 /// The number of members that this one can reach.

@@ -22,10 +22,9 @@ use core::time::Duration;
 
 use spinglass_summary::Value;
 
+pub(crate) use self::absence::Sibling;
 use self::absence::{Absence, Notice, REPEATS, Zones};
-pub(crate) use self::absence::{Contact, Sibling};
 use super::format::framing::Run;
-use super::format::stamp::HistoryKind;
 use super::receiving::delivery::InternalConsumer;
 use super::retention::keep::TAIL_ROUNDS;
 use super::streams::set::Class;
@@ -38,6 +37,8 @@ use crate::interest::pattern::{INNER, Matching};
 use crate::interest::share::Rating;
 use crate::interest::{has_patterns, share_in};
 use crate::members::Members;
+use crate::members::detector::Contact;
+use crate::message::stamp::HistoryKind;
 use crate::table::ZonePath;
 use crate::time::{Instant, Now};
 use crate::wire::frame::types::Frame;

@@ -6,12 +6,12 @@
 
 use bytes::Bytes;
 
+use crate::crypto::{Crypto, Domain};
 use crate::event::Reject;
 use crate::id::{MemberId, StreamId};
 use crate::members::Members;
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Cx, Multicast};
-use crate::security::crypto::{Crypto, Domain};
 use crate::security::equivocation::{Exhibit, Proof};
 use crate::wire::multicast::digest::{Digest, Entry, SAMPLED_PACKETS, Sample};
 use crate::wire::multicast::packet::PacketRef;

@@ -8,10 +8,10 @@ use alloc::vec::Vec;
 use smallvec::SmallVec;
 
 use super::receive::Hop;
-use crate::multicast::format::proof::RunProof;
-use crate::multicast::retention::held::HeldRun;
-use crate::multicast::retention::pool::Pool;
-use crate::security::crypto::{Crypto, Domain, Hash, Signature};
+use crate::crypto::{Crypto, Domain, Hash, Signature};
+use crate::packet::held::HeldRun;
+use crate::packet::pool::Pool;
+use crate::packet::proof::RunProof;
 use crate::wire::Malformed;
 use crate::wire::multicast::fragment::{Fragment, RunHeader};
 use crate::wire::multicast::packet::{LEAF_HEADER_BYTES, PacketHeader};

@@ -12,8 +12,8 @@ use super::receive::Hop;
 use crate::id::StreamId;
 use crate::interest::share::PacketKey;
 use crate::members::Lane;
-use crate::multicast::retention::held::HeldRun;
 use crate::multicast::{Cx, Multicast};
+use crate::packet::held::HeldRun;
 use crate::time::Instant;
 
 /// The limits on the early packets of all streams. Beyond them, skipped packets count as missing.

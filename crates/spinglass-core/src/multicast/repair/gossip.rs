@@ -6,7 +6,7 @@
 use spinglass_summary::Value;
 
 use crate::id::Sequence;
-use crate::multicast::format::draft::Draft;
+use crate::message::draft::Draft;
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Assembler, Cx, Multicast, PLAN_ROUNDS};
 use crate::trickle::Trickle;

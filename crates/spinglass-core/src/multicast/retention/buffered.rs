@@ -2,8 +2,8 @@
 //!
 //! Invariant: the sum is that of the streams' windows. `Multicast::check_invariants` compares them.
 
-use super::held::HeldRun;
 use crate::multicast::streams::slot::Released;
+use crate::packet::held::HeldRun;
 
 #[derive(Debug, Default)]
 pub(in crate::multicast) struct Buffered {

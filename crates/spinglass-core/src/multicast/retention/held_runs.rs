@@ -5,7 +5,7 @@
 use alloc::collections::VecDeque;
 use core::ops::Range;
 
-use super::held::HeldRun;
+use crate::packet::held::HeldRun;
 
 /// Unused capacity, in entries, that a stream's packet queue may keep after a burst without being
 /// shrunk.

@@ -2,8 +2,6 @@
 
 pub(super) mod buffered;
 pub(super) mod eviction;
-pub(super) mod held;
 pub(super) mod held_runs;
 pub(super) mod keep;
-pub(super) mod pool;
 pub(super) mod replay;

@@ -14,21 +14,19 @@ use super::stamper::Stamper;
 use crate::config::Keep;
 use crate::id::{Sequence, StreamId};
 use crate::interest::load::LoadMeter;
-use crate::multicast::BACKLOG_BURST_BYTES;
+use crate::message::draft::Draft;
+use crate::message::stamp::HistoryKind;
 use crate::multicast::Cx;
-use crate::multicast::format::draft::Draft;
 use crate::multicast::format::framing::{Framer, Run};
-use crate::multicast::format::proof::RunProof;
-use crate::multicast::format::stamp::HistoryKind;
-use crate::multicast::retention::held::HeldRun;
 use crate::multicast::retention::keep::{Keeper, TAIL_ROUNDS};
-use crate::multicast::retention::pool::Pool;
 use crate::multicast::streams::tally::TopicTally;
 use crate::multicast::subscription::start::SendLog;
+use crate::multicast::{BACKLOG_BURST_BYTES, ENVELOPE_BYTES};
+use crate::packet::held::HeldRun;
+use crate::packet::pool::Pool;
+use crate::packet::proof::RunProof;
 use crate::time::Instant;
 use crate::trace::Seen;
-use crate::wire::frame::FRAME_HEADER_BYTES;
-use crate::wire::link::OVERHEAD_BYTES;
 use crate::wire::multicast::packet::{
     BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, proof_bytes,
 };
@@ -53,9 +51,6 @@ const CONGESTED_START_ROUNDS: u32 = 50;
 const FEW_PACKETS: usize = 4;
 /// The chunk size, in bytes, for draining the queued messages of a stream that ends early.
 const PIECE_BYTES: usize = 32 << 10;
-/// The overhead in bytes that a datagram adds to its packet: link header, authentication tag and
-/// frame header.
-pub(crate) const ENVELOPE_BYTES: usize = OVERHEAD_BYTES + FRAME_HEADER_BYTES;
 
 /// The application's settings for its messages on a topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,8 +2,8 @@
 
 use alloc::collections::VecDeque;
 
-use crate::multicast::format::draft::Draft;
-use crate::multicast::format::stamp::{HistoryKind, Stamp};
+use crate::message::draft::Draft;
+use crate::message::stamp::{HistoryKind, Stamp};
 
 #[derive(Debug)]
 pub(in crate::multicast) struct Stamper {

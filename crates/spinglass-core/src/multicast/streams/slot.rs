@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use crate::interest::load::Load;
 use crate::multicast::repair::request_backoff::Backoff;
-use crate::multicast::retention::held::{Held, HeldRun};
+use crate::packet::held::{Held, HeldRun};
 use crate::time::Instant;
 
 /// The state of one sequence number in a stream's receive window.

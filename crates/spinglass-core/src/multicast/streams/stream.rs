@@ -19,10 +19,10 @@ use crate::multicast::flow::backpressure::Upstream;
 use crate::multicast::format::framing::Assembler;
 use crate::multicast::repair::catch_up::BACKLOG_BYTES;
 use crate::multicast::repair::tails::Tail;
-use crate::multicast::retention::held::{Held, HeldRun};
 use crate::multicast::retention::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
-use crate::multicast::retention::pool::Pool;
 use crate::multicast::retention::replay::Suspended;
+use crate::packet::held::{Held, HeldRun};
+use crate::packet::pool::Pool;
 use crate::time::Instant;
 use crate::wire::multicast::packet::PacketHeader;
 

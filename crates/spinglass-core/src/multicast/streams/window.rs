@@ -17,9 +17,9 @@ use bytes::Bytes;
 
 use super::slot::{Holding, Hole, Next, Released, Slot};
 use crate::interest::load::Load;
-use crate::multicast::retention::held::{HeldRef, HeldRun};
 use crate::multicast::retention::held_runs::{HeldRuns, shrink};
-use crate::multicast::retention::pool::Pool;
+use crate::packet::held::{HeldRef, HeldRun};
+use crate::packet::pool::Pool;
 use crate::time::Instant;
 
 /// Packets that one stream tracks at once, missing or held. If its sender gets farther ahead, the

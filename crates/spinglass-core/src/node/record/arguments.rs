@@ -14,7 +14,7 @@ use crate::config::{Keep, Start};
 use crate::id::{MemberId, TopicId};
 use crate::interest::share::Rating;
 use crate::members::path::PathQuestion;
-use crate::multicast::format::draft::Draft;
+use crate::message::draft::Draft;
 use crate::node::NAME_BYTES_MAX;
 use crate::table::ZonePath;
 use crate::table::object::{ObjectName, parse_name};

@@ -7,9 +7,9 @@ use super::certificates::{put_security, security};
 use super::settings::{NUMBERS, config, numbers};
 use super::{Argument, Beginnings};
 use crate::config::Config;
+use crate::crypto::{PublicKey, Salt};
 use crate::id::Incarnation;
 use crate::node::{Identity, NAME_BYTES_MAX};
-use crate::security::crypto::{PublicKey, Salt};
 use crate::table::ZonePath;
 use crate::wire::{Malformed, Put as _, Reader};
 

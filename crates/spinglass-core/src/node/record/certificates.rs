@@ -8,11 +8,11 @@ use alloc::vec::Vec;
 
 use super::Argument;
 use crate::config::Security;
-use crate::security::crypto::{Hash, PublicKey};
-use crate::security::identity::{
+use crate::crypto::identity::{
     CHAIN_BYTES_MAX, Chain, Claims, NameError, Refusal, Scope, SpiffeId,
 };
-use crate::security::rules::{POLICY_BYTES_MAX, Policy};
+use crate::crypto::{Hash, PublicKey};
+use crate::rules::{POLICY_BYTES_MAX, Policy};
 use crate::wire::{Malformed, Put as _, Reader};
 
 /// The certificate rejection reasons that carry no timestamp. Each is recorded as its position in
@@ -146,7 +146,7 @@ fn part<'a>(reader: &mut Reader<'a>, limit: usize) -> Result<&'a [u8], Malformed
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::security::rules::{ActionPattern, Effect, NamePattern, Rule};
+    use crate::rules::{ActionPattern, Effect, NamePattern, Rule};
     use alloc::vec;
 
     #[test]

@@ -8,8 +8,8 @@ use bytes::Bytes;
 
 use super::Argument;
 use super::arguments::rest;
+use crate::rules::{NamePattern, Policy};
 use crate::security::directives::NewDirective;
-use crate::security::rules::{NamePattern, Policy};
 use crate::wire::{Malformed, Put as _, Reader};
 
 /// Encoded as a variant code and its arguments, which may extend to the end of the recording entry.

@@ -7,10 +7,10 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::Beginnings;
+use crate::crypto::Hash;
+use crate::crypto::identity::{Claims, Refusal};
 use crate::event::{Event, Transmit};
 use crate::node::call::Call;
-use crate::security::crypto::Hash;
-use crate::security::identity::{Claims, Refusal};
 use crate::table::query::{QuestionId, Reach};
 use crate::time::Now;
 

@@ -7,13 +7,13 @@ use bytes::Bytes;
 
 use super::Argument;
 use super::arguments::row;
-use crate::config::REGION_BYTES_MAX;
 use crate::event::{
     DESTINATIONS_MAX, Destinations, DownReason, Event, Gap, Member, Message, Offence, Transmit,
 };
 use crate::id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
 use crate::table::query::Reach;
 use crate::wire::{Malformed, Put as _, Reader};
+use crate::zone::REGION_BYTES_MAX;
 
 impl Argument<'_> for Option<Transmit> {
     fn write(&self, buffer: &mut Vec<u8>) {

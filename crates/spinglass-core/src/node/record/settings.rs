@@ -6,7 +6,7 @@ use crate::config::{
     Config, DetectorConfig, DiscoveryConfig, Dissemination, LinkConfig, MembersConfig,
     MulticastConfig, ObjectsConfig, Reliability, TableConfig,
 };
-use crate::security::crypto::Epoch;
+use crate::crypto::Epoch;
 use crate::wire::Malformed;
 
 /// The number of settings in a recorded configuration. Their count and order are fixed, so a new

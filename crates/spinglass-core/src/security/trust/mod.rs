@@ -24,13 +24,12 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use crate::budget::take_one;
-use crate::error::NodeError;
+use crate::crypto::identity::{Certified, Chain, Refusal};
+use crate::crypto::{Crypto, Domain, Hash};
 use crate::event::Reject;
 use crate::id::MemberId;
-use crate::security::crypto::{Crypto, Domain, Hash};
+use crate::rules::{Action, Decision, NamePattern, Policy};
 use crate::security::handshake::WELCOME_CHAIN_BYTES_MAX;
-use crate::security::identity::{Certified, Chain, Refusal};
-use crate::security::rules::{Action, Decision, NamePattern, Policy};
 use crate::wire::frame::{FRAME_HEADER_BYTES, WHO_IS_MAX};
 use crate::wire::link::LONG_HEADER_BYTES;
 use crate::wire::members::record::MemberRecord;
@@ -152,11 +151,11 @@ impl Trust {
         holder: Holder,
         policy: Option<&Policy>,
         crypto: &mut dyn Crypto,
-    ) -> Result<(), NodeError> {
+    ) -> Result<(), Denied> {
         let join = Action::Join(holder.certified.name().zone().clone());
         let decision = policy.map(|policy| policy.decide(holder.certified.name(), &join));
         if let Some(Decision { allowed: false, rule }) = decision {
-            return Err(NodeError::Denied(Denied { rule }));
+            return Err(Denied { rule });
         }
         if self.policy.as_ref() != policy {
             self.policy = policy.cloned();
@@ -484,9 +483,6 @@ fn verify_or_expired(
 /// Returns the maximum size of this member's certificate chain. It must fit in a join handshake's
 /// reply and, with header, frame and tag, in `datagram_bytes`.
 pub(crate) const fn chain_bytes_max(datagram_bytes: usize) -> usize {
-    let fits = datagram_bytes
-        - LONG_HEADER_BYTES
-        - FRAME_HEADER_BYTES
-        - crate::security::crypto::TAG_BYTES;
+    let fits = datagram_bytes - LONG_HEADER_BYTES - FRAME_HEADER_BYTES - crate::crypto::TAG_BYTES;
     if fits < WELCOME_CHAIN_BYTES_MAX { fits } else { WELCOME_CHAIN_BYTES_MAX }
 }

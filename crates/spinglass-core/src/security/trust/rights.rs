@@ -4,14 +4,13 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 
 use super::{Holder, Trust};
+use crate::attributes::{RESERVED, VIA};
+use crate::crypto::Crypto;
+use crate::crypto::identity::SpiffeId;
 use crate::event::Reject;
 use crate::id::{MemberId, StreamId, TopicId};
-use crate::members::Members;
-use crate::security::crypto::Crypto;
+use crate::rules::{Action, Decision, Policy};
 use crate::security::directives;
-use crate::security::identity::SpiffeId;
-use crate::security::rules::{Action, Decision, Policy};
-use crate::table::{RESERVED, VIA};
 use crate::wire::members::record::MemberRecord;
 use crate::wire::table::row::{Kind, UnverifiedRow};
 
@@ -118,14 +117,13 @@ impl Trust {
     pub(crate) fn check_origin(
         &mut self,
         stream: &StreamId,
-        members: &Members,
+        text: impl Fn() -> Option<Arc<str>>,
         wall_s: u64,
     ) -> Result<(), Reject> {
         let StreamId { sender, topic, .. } = *stream;
         let holder = self.check(sender, wall_s)?;
         let Some(policy) = rules(&self.policy, &self.imposed) else { return Ok(()) };
         let who = (sender, holder.certified.name());
-        let text = || members.text(topic).cloned();
         if self.topics.may_publish(policy, who, topic, text) { Ok(()) } else { Err(Reject::Denied) }
     }
 
@@ -137,14 +135,13 @@ impl Trust {
     pub(crate) fn check_publish(
         &mut self,
         topic: TopicId,
-        members: &Members,
+        text: Option<&Arc<str>>,
     ) -> Result<(), Denied> {
         let rules = rules(&self.policy, &self.imposed);
         let (Some(policy), Some(held)) = (rules, self.held.get(&self.own)) else {
             return Ok(());
         };
         let who = (self.own, held.holder.certified.name());
-        let text = members.text(topic);
         if self.topics.may_publish(policy, who, topic, || text.cloned()) {
             return Ok(());
         }
@@ -156,8 +153,8 @@ impl Trust {
     ///
     /// # Errors
     /// The rules deny it.
-    pub(crate) fn check_subscribe(&self, topic: TopicId, members: &Members) -> Result<(), Denied> {
-        match members.text(topic) {
+    pub(crate) fn check_subscribe(&self, text: Option<&Arc<str>>) -> Result<(), Denied> {
+        match text {
             Some(text) => self.decide_own(&Action::Subscribe(text)),
             None if rules(&self.policy, &self.imposed).is_none() => Ok(()),
             None => Err(Denied { rule: None }),

@@ -10,10 +10,10 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use crate::crypto::Crypto;
+use crate::crypto::identity::SpiffeId;
 use crate::id::{MemberId, TopicId};
-use crate::security::crypto::Crypto;
-use crate::security::identity::SpiffeId;
-use crate::security::rules::{Action, ActionPattern, Effect, Policy, Rule, TopicPattern};
+use crate::rules::{Action, ActionPattern, Effect, Policy, Rule, TopicPattern};
 
 /// Maximum number of cached publish decisions. A full cache is cleared, and refilled on demand.
 const DECISIONS_MAX: usize = 16_384;
@@ -130,7 +130,7 @@ fn patterns(rule: &Rule) -> impl Iterator<Item = &TopicPattern> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::security::rules::NamePattern;
+    use crate::rules::NamePattern;
     use alloc::vec;
 
     #[test]

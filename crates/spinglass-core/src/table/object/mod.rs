@@ -49,15 +49,15 @@ pub use crate::wire::table::object_name::{OBJECT_BYTES_MAX, ObjectName, PIECE_BY
 pub use tree::{Tree, verify};
 
 use crate::config::ObjectsConfig;
+use crate::crypto::Crypto;
 use crate::event::Reject;
-use crate::members::RECORD_BYTES_MAX;
 use crate::rng::Prng;
-use crate::security::crypto::Crypto;
 use crate::stats::Stats;
 use crate::table::Table;
 use crate::time::Instant;
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::link::{HEADER_BYTES_MAX, OVERHEAD_BYTES};
+use crate::wire::members::record::RECORD_BYTES_MAX;
 use crate::wire::outbox::{Content, Post};
 use crate::wire::table::object::{HASH_BYTES, Intent};
 use crate::wire::{Put as _, varint_bytes};
@@ -77,11 +77,8 @@ pub const FETCHES_MAX: usize = 16;
 const FAILURES_MAX: usize = 64;
 /// Maximum size in bytes of a datagram that asks or answers whether an agent holds an object,
 /// including the sender's member record.
-const SEEK_BYTES_MAX: usize = HEADER_BYTES_MAX
-    + crate::security::crypto::TAG_BYTES
-    + RECORD_BYTES_MAX
-    + 2 * FRAME_HEADER_BYTES
-    + 20;
+const SEEK_BYTES_MAX: usize =
+    HEADER_BYTES_MAX + crate::crypto::TAG_BYTES + RECORD_BYTES_MAX + 2 * FRAME_HEADER_BYTES + 20;
 
 /// The height of the largest object's Merkle tree, not counting the leaves.
 const DEPTH_MAX: usize =

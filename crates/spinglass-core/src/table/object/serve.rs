@@ -155,7 +155,7 @@ impl Server {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::security::crypto::Hash;
+    use crate::crypto::Hash;
 
     const LIMIT: usize = 1 << 20;
     const PIECE: usize = 1200;

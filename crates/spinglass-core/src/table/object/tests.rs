@@ -3,8 +3,8 @@
 use alloc::vec;
 
 use super::*;
+use crate::crypto::{Domain, Epoch, Hash, LinkKey, PublicKey, Salt, Signature};
 use crate::id::MemberId;
-use crate::security::crypto::{Domain, Epoch, Hash, LinkKey, PublicKey, Salt, Signature};
 
 /// A test stub of `Crypto` that implements only hashing, as a domain-separated checksum.
 #[derive(Debug)]

@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 
 use super::PIECE_BYTES;
-use crate::security::crypto::{Crypto, Domain, Hash};
+use crate::crypto::{Crypto, Domain, Hash};
 use crate::wire::Put as _;
 use crate::wire::table::object::HASH_BYTES;
 use crate::wire::table::object_name::ObjectName;

@@ -48,11 +48,11 @@ pub use crate::wire::table::query::{
 pub use question::{Answer, AskError, Outcome, Question, QuestionId};
 pub use report::{Found, Reach, Report};
 
+use crate::crypto::Crypto;
+use crate::crypto::identity::Chain;
 use crate::event::Reject;
 use crate::id::MemberId;
 use crate::rng::Prng;
-use crate::security::crypto::Crypto;
-use crate::security::identity::Chain;
 use crate::security::trust::Trust;
 use crate::stats::Stats;
 use crate::table::{AgedRow, Route, Table, TableCx, UnverifiedRow, ZonePath};

@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 
 use spinglass_summary::{Row, Value};
 
-use crate::security::identity::Chain;
+use crate::crypto::identity::Chain;
 use crate::table::{ROW_BYTES_MAX, UnverifiedRow, ZonePath};
 use crate::wire::table::query::ANSWER_BYTES_MAX;
 use crate::wire::{Malformed, Put, Reader};

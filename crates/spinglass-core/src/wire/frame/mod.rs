@@ -17,11 +17,14 @@ use self::types::{
 use super::members::record::RECORDS_PER_DATAGRAM;
 use super::multicast::fragment::Fragment;
 use super::multicast::packet::PacketRef;
-use crate::security::identity::Chain;
+use crate::crypto::identity::Chain;
 use crate::wire::{Malformed, Put as _, Reader};
 
 /// The size of a frame's header, in bytes.
 pub const FRAME_HEADER_BYTES: usize = 3;
+/// The overhead in bytes that a datagram adds to its packet: link header, authentication tag and
+/// frame header.
+pub(crate) const ENVELOPE_BYTES: usize = super::link::OVERHEAD_BYTES + FRAME_HEADER_BYTES;
 /// Maximum number of topic ids in one request to resolve ids to topic names.
 pub(crate) const WHAT_TOPIC_MAX: usize = 16;
 /// Maximum number of member ids in one request for those members' signed records or certificates.

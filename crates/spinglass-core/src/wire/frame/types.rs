@@ -3,12 +3,10 @@
 use alloc::vec::Vec;
 
 use super::{ReplyPort, TimeReport, WHAT_TOPIC_MAX, WHO_IS_MAX, put, put_exhibit, put_proven};
+use crate::crypto::identity::Chain;
 use crate::event::Reject;
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::TEXT_BYTES_MAX;
-use crate::security::epochs::{KeyAsk, KeyGive};
-use crate::security::equivocation::{Body, ExhibitRef, Proven};
-use crate::security::identity::Chain;
 use crate::wire::jumbo::MtuFrame;
 use crate::wire::members::accusation::Verdict;
 use crate::wire::members::path::{PathAnswer, PathQuestion};
@@ -19,6 +17,8 @@ use crate::wire::multicast::history::HistoryMessage;
 use crate::wire::multicast::pace::{PaceAsk, PaceReport};
 use crate::wire::multicast::packet::PacketRef;
 use crate::wire::multicast::position::Position;
+use crate::wire::security::exhibit::{Body, ExhibitRef, Proven};
+use crate::wire::security::keys::{KeyAsk, KeyGive};
 use crate::wire::table::gossip::{Inventory, TableDigest, Want};
 use crate::wire::table::listing::{Cursor, Page};
 use crate::wire::table::lost::LostRequest;

@@ -9,7 +9,7 @@
 //! A member changes to a newer key when it has seen others use it for some time. A member that has
 //! both keys and knows no other member tries each in turn, and uses the first one that is answered.
 
-use crate::security::crypto::Epoch;
+use crate::crypto::Epoch;
 
 /// The number of rounds (2 s) for which peers must use a newer group key before this member
 /// switches. By then, a peer that merely tried that key has had a reply under the older one.

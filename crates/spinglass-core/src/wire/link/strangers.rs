@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::BootName;
-use crate::security::crypto::Epoch;
+use crate::crypto::Epoch;
 
 /// Maximum number of undecryptable datagrams examined per gossip round. More indicate a flood,
 /// which is no evidence of a key mismatch.

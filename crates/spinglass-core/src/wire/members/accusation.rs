@@ -11,8 +11,8 @@
 use alloc::vec::Vec;
 
 use crate::config::OBSERVERS_MAX;
+use crate::crypto::{Crypto, PublicKey, Signature};
 use crate::id::Incarnation;
-use crate::security::crypto::{Crypto, PublicKey, Signature};
 use crate::wire::table::row::{RowKey, Version};
 use crate::wire::{Malformed, Put, Reader};
 use crate::zone::ZonePath;

@@ -3,12 +3,12 @@
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use crate::config::REGION_BYTES_MAX;
+use crate::crypto::{Crypto, Hash, PublicKey, Salt, Signature};
 use crate::id::{Incarnation, MemberId};
-use crate::security::crypto::{Crypto, Hash, PublicKey, Salt, Signature};
 use crate::wire::link::Boot;
 use crate::wire::table::row::RowKey;
 use crate::wire::{Malformed, Put, Reader};
+use crate::zone::REGION_BYTES_MAX;
 use crate::zone::ZonePath;
 
 /// The maximum number of member records in one reply datagram, chosen to fit in 1,200 bytes.

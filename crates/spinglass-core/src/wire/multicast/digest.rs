@@ -21,10 +21,10 @@
 use alloc::vec::Vec;
 use core::ops::Range;
 
+use crate::crypto::{Crypto, Domain};
 use crate::id::{MemberId, StreamId};
 use crate::interest::load::Load;
 use crate::interest::share::{Rating, Share, Sieve};
-use crate::security::crypto::{Crypto, Domain};
 use crate::wire::{Malformed, Put, Reader};
 
 /// Maximum number of sequence ranges in one digest entry or repair request; further ones wait for

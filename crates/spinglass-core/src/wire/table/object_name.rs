@@ -8,7 +8,7 @@ use core::fmt;
 use spinglass_summary::Value;
 
 use crate::config::MESSAGE_BYTES_MAX;
-use crate::security::crypto::Hash;
+use crate::crypto::Hash;
 use crate::wire::{Malformed, Put, Reader, varint_bytes};
 
 /// The largest object: 16 MiB, as the largest message.

@@ -18,8 +18,8 @@ use spinglass_summary::{Function, Row, Value};
 
 use super::object_name::ObjectName;
 use super::terms::{self, Terms};
+use crate::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::id::{Incarnation, MemberId};
-use crate::security::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::wire::{Malformed, Put, Reader};
 use crate::zone::ZonePath;
 

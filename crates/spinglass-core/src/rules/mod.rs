@@ -22,8 +22,8 @@ use alloc::string::ToString as _;
 use alloc::vec::Vec;
 use core::fmt;
 
-use crate::security::identity::SpiffeId;
-use crate::wire::{Malformed, Put, Reader};
+use crate::codec::{Malformed, Put, Reader};
+use crate::crypto::identity::SpiffeId;
 
 pub use action::{Action, ActionPattern};
 pub use pattern::{NamePattern, PATTERN_BYTES_MAX};

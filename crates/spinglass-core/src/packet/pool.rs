@@ -16,7 +16,7 @@ const FREE_BYTES_MAX: usize = 16 << 20;
 
 /// The unused buffers of one node, by size.
 #[derive(Debug, Default)]
-pub(in crate::multicast) struct Pool(Vec<SizeClass>);
+pub(crate) struct Pool(Vec<SizeClass>);
 
 #[derive(Debug, Default)]
 struct SizeClass {
@@ -29,7 +29,7 @@ struct SizeClass {
 
 impl Pool {
     /// A buffer of at least this length. It may contain earlier packets.
-    pub(in crate::multicast) fn take(&mut self, bytes: usize) -> Vec<u8> {
+    pub(crate) fn take(&mut self, bytes: usize) -> Vec<u8> {
         let mut buffer = self.allocate(bytes);
         buffer.resize(buffer.capacity(), 0);
         buffer
@@ -37,11 +37,7 @@ impl Pool {
 
     /// Takes a buffer of at least `bytes` bytes, lets `fill` write to it, and pads the rest with
     /// zeros.
-    pub(in crate::multicast) fn fill(
-        &mut self,
-        bytes: usize,
-        fill: impl FnOnce(&mut Vec<u8>),
-    ) -> Bytes {
+    pub(crate) fn fill(&mut self, bytes: usize, fill: impl FnOnce(&mut Vec<u8>)) -> Bytes {
         let mut buffer = self.allocate(bytes);
         buffer.clear();
         fill(&mut buffer);
@@ -67,7 +63,7 @@ impl Pool {
     }
 
     /// Keeps a buffer for reuse, unless a message or a path's queue still refers to it.
-    pub(in crate::multicast) fn recycle(&mut self, buffer: Bytes) {
+    pub(crate) fn recycle(&mut self, buffer: Bytes) {
         if buffer.is_unique()
             && self.free_bytes() + buffer.len() <= FREE_BYTES_MAX
             && let Some(class) = self.class_mut(buffer.len())
@@ -81,7 +77,7 @@ impl Pool {
     }
 
     /// Frees the buffers that two more rounds like the recent ones would not need.
-    pub(in crate::multicast) fn on_round(&mut self) {
+    pub(crate) fn on_round(&mut self) {
         self.0.retain_mut(|class| {
             class.demand = core::mem::take(&mut class.taken).max(class.demand * 7 / 8);
             class.free.truncate(2 * class.demand);

@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use spinglass_summary::{Name, Row, RowBuilder, Value};
 
 use super::draft::{Draft, HEADERS_BYTES_MAX};
-use crate::wire::{Malformed, Put as _, Reader};
+use crate::codec::{Malformed, Put as _, Reader};
 
 const HEADER: &str = "&t";
 /// The most that a stamp adds to a message's headers.
@@ -101,7 +101,7 @@ impl Stamp {
     }
 
     /// Adds the stamp to a message. Returns `false` if its headers have no room.
-    pub(in crate::multicast) fn add_to(self, draft: &mut Draft) -> bool {
+    pub(crate) fn add_to(self, draft: &mut Draft) -> bool {
         let has_room = draft.headers_bytes() + HEADER_BYTES_MAX <= HEADERS_BYTES_MAX;
         let Some(name) = Name::new(HEADER).filter(|_| has_room) else { return false };
         let mut bytes = Vec::with_capacity(HEADER_BYTES_MAX);
@@ -111,7 +111,7 @@ impl Stamp {
     }
 
     /// Removes a stamp from a message's headers.
-    pub(in crate::multicast) fn take_from(headers: &mut Row) -> Option<Self> {
+    pub(crate) fn take_from(headers: &mut Row) -> Option<Self> {
         let Value::Bytes(bytes) = headers.get(HEADER)? else { return None };
         let stamp = Self::read(&mut Reader::new(bytes)).ok()?;
         let others = headers.iter().filter(|(name, _)| name.as_str() != HEADER);
@@ -120,7 +120,7 @@ impl Stamp {
     }
 
     /// Whether an application has set the header itself, so that a real stamp must replace it.
-    pub(in crate::multicast) fn is_imitated_in(draft: &Draft) -> bool {
+    pub(crate) fn is_imitated_in(draft: &Draft) -> bool {
         draft.headers.get(HEADER).is_some()
     }
 }

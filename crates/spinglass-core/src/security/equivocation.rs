@@ -25,14 +25,12 @@
 //! Invariants: both halves of a proof were verified; checks, messages and requests per round are
 //! bounded, and so is everything kept; while no member equivocates, nothing is sent.
 
-mod exhibit;
-
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 
-pub use exhibit::Proven;
-pub(crate) use exhibit::{Body, Exhibit, PROVEN_BYTES_MAX};
-pub(crate) use exhibit::{ExhibitRef, PROVEN_MAX};
+pub use crate::wire::security::exhibit::Proven;
+pub(crate) use crate::wire::security::exhibit::{Exhibit, PROVEN_BYTES_MAX};
+pub(crate) use crate::wire::security::exhibit::{ExhibitRef, PROVEN_MAX};
 
 use crate::budget::take_one;
 use crate::event::Offence;

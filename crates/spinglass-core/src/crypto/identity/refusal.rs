@@ -2,7 +2,7 @@
 
 use core::fmt;
 
-use crate::security::identity::name::NameError;
+use crate::crypto::identity::name::NameError;
 
 /// Why a certificate chain was rejected. Each reason is separate, so that it can be counted and
 /// shown with advice.

@@ -3,12 +3,12 @@
 use alloc::sync::Arc;
 use core::fmt;
 
-use crate::config::REGION_BYTES_MAX;
+use crate::crypto::identity::{SpiffeId, TrustDomain, is_segment};
 use crate::id::NAME_BYTES_MAX;
 use crate::interest::pattern::INNER;
-use crate::security::identity::{SpiffeId, TrustDomain, is_segment};
-use crate::security::rules::RuleError;
-use crate::security::rules::action::{KEEP, RECOVER};
+use crate::rules::RuleError;
+use crate::rules::action::{KEEP, RECOVER};
+use crate::zone::REGION_BYTES_MAX;
 use crate::zone::{DEPTH_MAX, ZonePath};
 
 /// Maximum length of an access rule's pattern, in bytes, since it is encoded with a one-byte length

@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use super::pool::Pool;
 use crate::interest::load::Load;
-use crate::multicast::format::proof::RunProof;
+use crate::packet::proof::RunProof;
 use crate::wire::Put as _;
 use crate::wire::multicast::packet::{LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef};
 use crate::wire::multicast::run::{RUN_PACKETS_MAX, RunRef, Shape, Span, array, put_leaves, slice};
@@ -36,7 +36,7 @@ pub(crate) struct Held<Buffer = Bytes> {
     /// The packet's position among the buffer's packets.
     position: u8,
     /// The round in which the packet arrived.
-    pub(in crate::multicast) round: u32,
+    pub(crate) round: u32,
 }
 
 /// A borrowed view of a buffered packet, which avoids reference counting.
@@ -68,13 +68,13 @@ impl<'a> HeldRef<'a> {
 
     /// The batch (run) that contains the packet and the packet's index in it, if the batch is
     /// stored in compact form.
-    pub(in crate::multicast) fn compact_run(self) -> Option<(RunRef<'a>, usize)> {
+    pub(crate) fn compact_run(self) -> Option<(RunRef<'a>, usize)> {
         let run = RunRef { shape: self.shape, bytes: self.buffer };
         (self.layout == Layout::Compact).then_some((run, self.position.into()))
     }
 
     /// Whether this packet comes `packets` positions after `other` in the same buffer.
-    pub(in crate::multicast) fn follows(self, other: Self, packets: usize) -> bool {
+    pub(crate) fn follows(self, other: Self, packets: usize) -> bool {
         self.buffer.as_ptr() == other.buffer.as_ptr()
             && usize::from(self.position) == usize::from(other.position) + packets
     }
@@ -86,7 +86,7 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         self.shape.packet_bytes(self.position.into())
     }
 
-    pub(in crate::multicast) fn content_bytes(&self) -> usize {
+    pub(crate) fn content_bytes(&self) -> usize {
         self.shape.content_bytes(self.position.into())
     }
 
@@ -108,7 +108,7 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         }
     }
 
-    pub(in crate::multicast) fn header(&self) -> PacketHeader {
+    pub(crate) fn header(&self) -> PacketHeader {
         PacketHeader::of_leaf(&self.encoded_header(), self.content_bytes())
             .expect("a packet is parsed before it is held")
     }
@@ -139,17 +139,17 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
     }
 
     /// Copies the packet's header and content: the Merkle leaf that the sender's signature covers.
-    pub(in crate::multicast) fn leaf(&self) -> Vec<u8> {
+    pub(crate) fn leaf(&self) -> Vec<u8> {
         [&self.encoded_header(), self.content_slice()].concat()
     }
 
     /// Whether `leaf` is the part of the packet that its sender signed.
-    pub(in crate::multicast) fn has_leaf(&self, leaf: &[u8]) -> bool {
+    pub(crate) fn has_leaf(&self, leaf: &[u8]) -> bool {
         leaf.strip_prefix(&self.encoded_header()) == Some(self.content_slice())
     }
 
     /// The packet's message bytes, without header or proof.
-    pub(in crate::multicast) fn content(&self) -> Bytes {
+    pub(crate) fn content(&self) -> Bytes {
         self.buffer.borrow().slice_ref(self.content_slice())
     }
 
@@ -163,7 +163,7 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
     }
 
     /// The offset in the content at which the first message starts.
-    pub(in crate::multicast) fn first(&self) -> u16 {
+    pub(crate) fn first(&self) -> u16 {
         PacketHeader::first_of(&self.encoded_header())
     }
 
@@ -201,25 +201,20 @@ impl HeldRun {
 
     /// Creates a batch of buffered packets that contains only `packet`, of which `bytes` is an
     /// owned copy.
-    pub(in crate::multicast) fn single(packet: &PacketRef<'_>, bytes: Bytes, round: u32) -> Self {
+    pub(crate) fn single(packet: &PacketRef<'_>, bytes: Bytes, round: u32) -> Self {
         let span = Span { index: packet.index, packets: 1, count: packet.count };
         let shape = Shape::of(span, &[packet.leaf]);
         Self::new(packet.header.sequence.0, bytes, shape, Layout::Whole, round)
     }
 
     /// Wraps a buffer of packets in compact form, starting at the sequence number `first`.
-    pub(in crate::multicast) const fn compact(
-        first: u64,
-        buffer: Bytes,
-        shape: Shape,
-        round: u32,
-    ) -> Self {
+    pub(crate) const fn compact(first: u64, buffer: Bytes, shape: Shape, round: u32) -> Self {
         Self::new(first, buffer, shape, Layout::Compact, round)
     }
 
     /// Copies the packets (`leaves`) that `proof` covers into as few compact buffers as possible.
     /// All but the last have the same size.
-    pub(in crate::multicast) fn pack(
+    pub(crate) fn pack(
         first: u64,
         leaves: &[&[u8]],
         proof: &RunProof,
@@ -241,29 +236,29 @@ impl HeldRun {
     }
 
     /// The range of sequence numbers from the first held packet of the run to the last.
-    pub(in crate::multicast) const fn range(&self) -> Range<u64> {
+    pub(crate) const fn range(&self) -> Range<u64> {
         self.first..self.first + (u64::BITS - self.held.leading_zeros()) as u64
     }
 
-    pub(in crate::multicast) const fn head(&self) -> HeldRef<'_> {
+    pub(crate) const fn head(&self) -> HeldRef<'_> {
         self.head.borrowed()
     }
 
-    pub(in crate::multicast) fn last(&self) -> HeldRef<'_> {
+    pub(crate) fn last(&self) -> HeldRef<'_> {
         self.at(self.range().end - 1 - self.first)
     }
 
-    pub(in crate::multicast) const fn packets(&self) -> usize {
+    pub(crate) const fn packets(&self) -> usize {
         self.held.count_ones() as usize
     }
 
     /// The total wire size in bytes of the run's packets, each counted with its own Merkle proof.
-    pub(in crate::multicast) fn bytes(&self) -> usize {
+    pub(crate) fn bytes(&self) -> usize {
         self.bytes_below(u64::MAX)
     }
 
     /// Returns the total wire size of this batch's packets below the given sequence number.
-    pub(in crate::multicast) fn bytes_below(&self, sequence: u64) -> usize {
+    pub(crate) fn bytes_below(&self, sequence: u64) -> usize {
         let packets = (self.held & low_bits(sequence.saturating_sub(self.first))).count_ones();
         let bytes = packets as usize * self.head.len();
         if sequence < self.range().end {
@@ -281,7 +276,7 @@ impl HeldRun {
         Held { position: self.head.position + before, ..self.head() }
     }
 
-    pub(in crate::multicast) fn get(&self, sequence: u64) -> Option<HeldRef<'_>> {
+    pub(crate) fn get(&self, sequence: u64) -> Option<HeldRef<'_>> {
         let offset = sequence.checked_sub(self.first).filter(|it| *it < RUN_PACKETS_MAX as u64)?;
         (self.held >> offset & 1 == 1).then(|| self.at(offset))
     }
@@ -293,7 +288,7 @@ impl HeldRun {
 
     /// Returns one slice with the content of the buffered packet `sequence`, and of up to `more`
     /// following packets that are contiguous in memory.
-    pub(in crate::multicast) fn contents_from(&self, sequence: u64, more: usize) -> Bytes {
+    pub(crate) fn contents_from(&self, sequence: u64, more: usize) -> Bytes {
         let offset = sequence - self.first;
         let Some((run, at)) = self.at(offset).compact_run() else {
             return self.at(offset).content();
@@ -303,7 +298,7 @@ impl HeldRun {
     }
 
     /// Marks a held packet as requested for repair in `round`, so that it is kept longer.
-    pub(in crate::multicast) const fn on_request(&mut self, sequence: u64, round: u32) {
+    pub(crate) const fn on_request(&mut self, sequence: u64, round: u32) {
         self.requested |= 1 << (sequence - self.first);
         self.requested_round = round;
     }
@@ -324,7 +319,7 @@ impl HeldRun {
 
     /// Splits off and returns the packets from `sequence` on, which must be above the run's first
     /// sequence number.
-    pub(in crate::multicast) fn split_off(&mut self, sequence: u64) -> Option<Self> {
+    pub(crate) fn split_off(&mut self, sequence: u64) -> Option<Self> {
         let below = low_bits(sequence - self.first);
         let rest = self.select(!below);
         self.held &= below;
@@ -333,7 +328,7 @@ impl HeldRun {
 
     /// Merges `next` into this run if its packets follow directly in the same buffer. Returns
     /// whether they did.
-    pub(in crate::multicast) fn join(&mut self, next: &Self) -> bool {
+    pub(crate) fn join(&mut self, next: &Self) -> bool {
         let continues = self.range().end == next.first && next.head().follows(self.last(), 1);
         if continues {
             self.held |= next.held << (next.first - self.first);
@@ -343,7 +338,7 @@ impl HeldRun {
 
     /// Drops all packets of the run except those that `is_kept` selects or that were requested
     /// since `requested_since`. The rest are copied unless they fill most of their buffer.
-    pub(in crate::multicast) fn thin(
+    pub(crate) fn thin(
         self,
         requested_since: u32,
         mut is_kept: impl FnMut(u64, Load) -> bool,
@@ -381,7 +376,7 @@ impl HeldRun {
         kept
     }
 
-    pub(in crate::multicast) fn recycle(self, pool: &mut Pool) {
+    pub(crate) fn recycle(self, pool: &mut Pool) {
         pool.recycle(self.head.buffer);
     }
 }

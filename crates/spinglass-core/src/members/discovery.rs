@@ -23,13 +23,8 @@
 //! Invariants: announcements are not answered; each agent makes at most one a second; of the agents
 //! that discover an unknown one, about [`EAGER`] try it, each once; every list has a named bound.
 
-mod seeds;
-
 use crate::config::DiscoveryConfig;
 use crate::rng::Prng;
-
-pub use seeds::SEEDS_MAX;
-pub(crate) use seeds::Seeds;
 
 /// The number of discovery intervals without any announcement after which an agent always announces
 /// itself: 20 seconds, as in van Renesse et al., Middleware 1998.

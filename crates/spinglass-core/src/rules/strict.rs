@@ -12,9 +12,9 @@ use spinglass_summary::Name;
 use super::action::split;
 use super::pattern::{LEVEL, ONE, REST, TAIL};
 use super::{ActionPattern, Effect, NamePattern, Policy, Rule, RuleError, WordPattern};
+use crate::attributes::is_reserved;
+use crate::crypto::identity::SpiffeId;
 use crate::interest::pattern::Pattern;
-use crate::security::identity::SpiffeId;
-use crate::table::is_reserved;
 
 /// The only front end that checks `door`.
 const CHECKED_DOOR: &str = "relay";

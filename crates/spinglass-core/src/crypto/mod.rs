@@ -3,11 +3,14 @@
 //! Private and link keys live behind this trait and never enter the core: it holds handles. That
 //! also makes a recording of a run free of keys, since a recording is made at this boundary.
 
+pub mod identity;
+mod ids;
+
 use alloc::vec::Vec;
 use core::fmt;
 
+use crate::crypto::identity::{Chain, Claims, Refusal};
 use crate::id::MemberId;
-use crate::security::identity::{Chain, Claims, Refusal};
 
 /// Bytes of the authentication tag that closes every sealed datagram.
 pub const TAG_BYTES: usize = 16;
@@ -211,7 +214,7 @@ pub trait Crypto: Send {
     }
 
     /// Verifies a chain of certificates at `wall_s`, in seconds of the wall clock, as
-    /// [`VerifyChain`](crate::security::identity::VerifyChain) requires, and returns its claims.
+    /// [`VerifyChain`](crate::crypto::identity::VerifyChain) requires, and returns its claims.
     /// Without trusted roots, no chain is accepted.
     ///
     /// # Errors

@@ -15,7 +15,7 @@
 //!   make one. Its name lies in its scope, and its chain is valid at the time it was verified for.
 //! - A chain has at most [`CHAIN_CERTIFICATES_MAX`] certificates and [`CHAIN_BYTES_MAX`] bytes.
 //!
-//! The [`rules`](crate::security::rules) say what a member may do, by its name.
+//! The [`rules`](crate::rules) say what a member may do, by its name.
 
 mod name;
 mod refusal;
@@ -23,8 +23,8 @@ mod refusal;
 use alloc::vec::Vec;
 use core::fmt;
 
-use crate::security::crypto::{Crypto, Hash, PublicKey};
-use crate::wire::{Malformed, Put, Reader};
+use crate::codec::{Malformed, Put, Reader};
+use crate::crypto::{Crypto, Hash, PublicKey};
 
 pub(crate) use name::is_segment;
 pub use name::{DOMAIN_BYTES_MAX, NameError, Scope, SpiffeId, TrustDomain};

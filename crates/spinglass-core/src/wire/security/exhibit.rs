@@ -131,14 +131,14 @@ impl Exhibit {
         }
     }
 
-    pub(super) const fn offence(&self) -> Offence {
+    pub(crate) const fn offence(&self) -> Offence {
         match self {
             Self::Packet { .. } => Offence::TwoPackets,
             Self::Row(_) => Offence::TwoRows,
         }
     }
 
-    pub(super) fn number(&self) -> Number {
+    pub(crate) fn number(&self) -> Number {
         match self {
             Self::Packet { stream, sequence, .. } => Number::Packet(*stream, *sequence),
             Self::Row(row) => Number::Row(row.member(), row.version()),
@@ -146,7 +146,7 @@ impl Exhibit {
     }
 
     /// The signed bytes, without the signature: the same bytes may have several signatures.
-    pub(super) fn said(&self) -> &[u8] {
+    pub(crate) fn said(&self) -> &[u8] {
         match self {
             Self::Packet { leaf, bytes, .. } => bytes.get(..*leaf).unwrap_or(bytes),
             Self::Row(row) => {

@@ -8,8 +8,8 @@ use alloc::vec::Vec;
 
 use smallvec::SmallVec;
 
+use crate::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::id::StreamId;
-use crate::security::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::wire::Put;
 use crate::wire::multicast::packet::{BURST_PACKETS_MAX, HASH_BYTES, PacketRef, depth};
 use crate::wire::multicast::run::{Span, pairs};
@@ -38,18 +38,18 @@ pub fn sign_burst(packets: &mut [Vec<u8>], crypto: &mut dyn Crypto) {
 
 /// The part of a burst's hash tree above some consecutive leaves, and the burst's signature.
 #[derive(Debug)]
-pub(in crate::multicast) struct RunProof {
-    pub(in crate::multicast) span: Span,
+pub(crate) struct RunProof {
+    pub(crate) span: Span,
     /// The Merkle tree hashes above the covered packets, level by level in the order of
     /// [`Span::locate`].
     hashes: Vec<Hash>,
     root: Hash,
-    pub(in crate::multicast) signature: Signature,
+    pub(crate) signature: Signature,
 }
 
 /// The side of a range of Merkle tree nodes on which a sibling hash is needed.
 #[derive(Debug, Clone, Copy)]
-pub(in crate::multicast) enum Edge {
+pub(crate) enum Edge {
     Before,
     After,
 }
@@ -57,7 +57,7 @@ pub(in crate::multicast) enum Edge {
 impl RunProof {
     /// Computes the tree above the leaves' hashes. `sibling` supplies the [edges](Span::edges) of
     /// each level.
-    pub(in crate::multicast) fn new(
+    pub(crate) fn new(
         span: Span,
         mut level: Vec<Hash>,
         mut sibling: impl FnMut(usize, Edge) -> Option<Hash>,
@@ -79,7 +79,7 @@ impl RunProof {
     }
 
     /// Builds the Merkle tree over a new burst's packets and signs its root.
-    pub(in crate::multicast) fn sign(leaves: &[&[u8]], crypto: &mut dyn Crypto) -> Self {
+    pub(crate) fn sign(leaves: &[&[u8]], crypto: &mut dyn Crypto) -> Self {
         let count = leaves.len().min(BURST_PACKETS_MAX) as u8;
         let span = Span { index: 0, packets: count.next_power_of_two(), count };
         let mut level = Vec::with_capacity(span.packets.into());
@@ -91,7 +91,7 @@ impl RunProof {
 
     /// Merges the Merkle proofs of [consecutive](PacketRef::follows) packets, whose headers and
     /// contents are `leaves`. Returns `None` if the proofs contradict each other.
-    pub(in crate::multicast) fn of_packets<'a>(
+    pub(crate) fn of_packets<'a>(
         packets: impl DoubleEndedIterator<Item = &'a PacketRef<'a>> + Clone,
         leaves: &[&[u8]],
         crypto: &mut dyn Crypto,
@@ -116,7 +116,7 @@ impl RunProof {
     }
 
     /// The Merkle tree hashes needed to prove each packet in the subrange `part`.
-    pub(in crate::multicast) fn hashes_of(&self, part: Span) -> impl Iterator<Item = &Hash> {
+    pub(crate) fn hashes_of(&self, part: Span) -> impl Iterator<Item = &Hash> {
         self.span.locate(part).filter_map(|nodes| self.hashes.get(pairs(nodes))).flatten()
     }
 }
@@ -216,7 +216,7 @@ impl VerifiedBursts {
 
     /// Verifies that a run of packets is its sender's. `false`: at least one of its packets is
     /// invalid.
-    pub(in crate::multicast) fn verify_run(
+    pub(crate) fn verify_run(
         &mut self,
         stream: StreamId,
         proof: &RunProof,

@@ -3,8 +3,8 @@
 use alloc::sync::Arc;
 use core::fmt;
 
-use crate::config::REGION_BYTES_MAX;
 use crate::id::NAME_BYTES_MAX;
+use crate::zone::REGION_BYTES_MAX;
 use crate::zone::{PathError, ZonePath};
 
 /// The URI scheme prefix of every SPIFFE ID.

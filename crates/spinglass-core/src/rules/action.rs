@@ -21,8 +21,8 @@
 use alloc::format;
 use core::fmt;
 
-use crate::security::rules::RuleError;
-use crate::security::rules::pattern::{TopicPattern, WordPattern, ZonePattern};
+use crate::rules::RuleError;
+use crate::rules::pattern::{TopicPattern, WordPattern, ZonePattern};
 use crate::zone::{DEPTH_MAX, ZonePath};
 
 /// Prefix of the pseudo-topics on which a publish right encodes the right to be a voting replica of

@@ -1,0 +1,5 @@
+//! The messages that exchange keys and proofs of equivocation.
+
+pub(crate) mod exhibit;
+pub(crate) mod handshake;
+pub(crate) mod keys;
