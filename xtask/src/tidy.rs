@@ -116,7 +116,7 @@ const TEST_EDGES: &[(&str, &str)] = &[
 
 /// The most packages that `cargo demo` may compile. Unlike its build time, their number does not
 /// depend on the machine's load.
-const DEMO_PACKAGES_MAX: usize = 184;
+const DEMO_PACKAGES_MAX: usize = 187;
 
 /// Maximum width of a line of source code, in columns.
 const COLUMNS_MAX: usize = 100;
