@@ -15,7 +15,7 @@
 //! as the memory alarm of `RabbitMQ` does: see [`Budget::fit`].
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
 
@@ -36,7 +36,8 @@ struct Counters {
     used: AtomicUsize,
     size: AtomicUsize,
     size_max: usize,
-    is_memory_short: AtomicBool,
+    /// The process's memory beyond its watermark.
+    excess: AtomicUsize,
 }
 
 /// A part of a budget, which is free again when this is dropped.
@@ -71,23 +72,30 @@ impl Budget {
             used: AtomicUsize::new(0),
             size: AtomicUsize::new(size),
             size_max: size,
-            is_memory_short: AtomicBool::new(false),
+            excess: AtomicUsize::new(0),
         }))
     }
 
     /// Resizes the budget, so that new charges do not take a process with `resident` bytes beyond
-    /// its `watermark`.
+    /// its `watermark`. What is already beyond it counts against all but small charges.
     pub fn fit(&self, resident: usize, watermark: usize) {
         let size = self.used().saturating_add(watermark).saturating_sub(resident);
         self.0.size.store(size.max(BYTES_MIN).min(self.0.size_max), Ordering::Relaxed);
-        self.0.is_memory_short.store(resident >= watermark, Ordering::Relaxed);
+        // A message is no longer charged once it is published, though it may stay in memory. So a
+        // steady flow through even the least budget would fill the process.
+        self.0.excess.store(resident.saturating_sub(watermark), Ordering::Relaxed);
     }
 
-    /// Whether the process has reached its watermark. Memory that is not charged, since it is
+    /// Whether the process has passed its watermark. Memory that is not charged, since it is
     /// shared or has a limit of its own, must then stop growing.
     #[must_use]
     pub fn is_memory_short(&self) -> bool {
-        self.0.is_memory_short.load(Ordering::Relaxed)
+        self.0.excess.load(Ordering::Relaxed) > 0
+    }
+
+    /// The sum of charges up to which a use with this share of the budget is admitted.
+    fn threshold(&self, eighths: usize) -> usize {
+        (self.size() / 8 * eighths).saturating_sub(self.0.excess.load(Ordering::Relaxed))
     }
 
     fn size(&self) -> usize {
@@ -131,7 +139,7 @@ impl Budget {
     /// next one.
     #[must_use]
     pub fn queue_share(&self) -> usize {
-        (self.size() / 2).saturating_sub(self.used()).max(SMALL_BYTES)
+        self.threshold(4).saturating_sub(self.used()).max(SMALL_BYTES)
     }
 }
 
@@ -143,7 +151,7 @@ impl Charge {
     pub fn resize(&mut self, bytes: usize) -> Result<(), OverBudget> {
         // Large charges that exceed a shrunken budget must not lock the small ones out.
         let limit =
-            if bytes <= SMALL_BYTES { self.budget.0.size_max } else { self.budget.size() / 8 * 7 };
+            if bytes <= SMALL_BYTES { self.budget.0.size_max } else { self.budget.threshold(7) };
         self.resize_within(bytes, limit)
     }
 
@@ -152,7 +160,7 @@ impl Charge {
     /// # Errors
     /// As `resize`.
     pub fn resize_read(&mut self, bytes: usize) -> Result<(), OverBudget> {
-        self.resize_within(bytes, self.budget.size() / 4 * 3)
+        self.resize_within(bytes, self.budget.threshold(6))
     }
 
     fn resize_within(&mut self, bytes: usize, limit: usize) -> Result<(), OverBudget> {
@@ -240,6 +248,19 @@ mod tests {
         assert_eq!(budget.used(), 1);
         drop(large);
         assert_eq!(budget.used(), 0);
+    }
+
+    #[test]
+    fn memory_beyond_the_watermark_displaces_large_charges_but_no_small_ones() {
+        let budget = Budget::default();
+        budget.fit(560 << 20, 512 << 20);
+        assert!(budget.charge(36 << 20).is_ok());
+        assert!(budget.charge(37 << 20).is_err());
+
+        budget.fit(100 << 20, 512 << 20);
+        let _held = budget.charge(200 << 20).unwrap();
+        budget.fit(900 << 20, 512 << 20);
+        assert!(budget.charge(SMALL_BYTES).is_ok());
     }
 
     #[test]

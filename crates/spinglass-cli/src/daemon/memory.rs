@@ -11,9 +11,6 @@ const ALARM: &str = "memory_short";
 /// Clients fill no more than this in a millisecond. So the next sample can wait until they might
 /// have reached the watermark, and an agent with much room hardly wakes up.
 const FILL_BYTES_PER_MS: u64 = 2 << 20;
-/// The part of the memory beyond the watermark that is charged. It uses up the least budget.
-/// Small charges still fit, unless earlier ones hold the rest of the full budget.
-const EXCESS_MAX: u64 = 96 << 20;
 const INTERVAL_MIN: Duration = Duration::from_millis(50);
 const INTERVAL_MAX: Duration = Duration::from_secs(5);
 
@@ -55,15 +52,11 @@ pub(super) async fn watch(agent: Agent) {
     let limit = gauge.limit();
     // The other half is for what is under way or cannot be refused, and for the allocator's waste.
     let watermark = limit / 2;
-    let (mut excess, mut has_alarm) = (agent.budget().account(), false);
+    let mut has_alarm = false;
     while let Some(resident) = gauge.process().map(Process::memory) {
         let Ok(node) = agent.node() else { return };
-        // A message is no longer charged once it is published, though it may stay in memory. So
-        // a steady flow through even the least budget would fill the process.
-        excess.release();
         agent.budget().fit(as_size(resident), as_size(watermark));
-        excess.force(as_size(resident.saturating_sub(watermark).min(EXCESS_MAX)));
-        if !has_alarm && resident >= watermark {
+        if !has_alarm && resident > watermark {
             node.raise_alarm(alarm(limit));
             has_alarm = true;
         } else if has_alarm && resident < watermark / 8 * 7 {

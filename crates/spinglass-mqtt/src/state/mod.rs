@@ -114,7 +114,9 @@ pub(super) enum Memory {
 }
 
 /// The refusal of a request that would take memory while that is short.
-const MEMORY_SHORT: Refusal = Refusal::Quota("the agent's memory (half of its limit)");
+const MEMORY_SHORT: Refusal = Refusal::Quota(
+    "the agent's memory (half of its limit: give it more, or close clients that do not read)",
+);
 
 /// The broker's statistics, problems and gaps, for its operator and its clients.
 #[derive(Debug, Default)]
