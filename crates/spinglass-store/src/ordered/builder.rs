@@ -12,7 +12,7 @@ use super::application::Application;
 use super::engine::Engine;
 use super::fleet::Fleet;
 use super::gate::Gate;
-use super::task::{Channels, JoinOptions, Task};
+use super::task::{Channels, JoinOptions, Task, Topics};
 use super::wal_format::Content;
 use super::wal_writer::{Owner, WalWriter};
 use super::witness::{self, Witness};
@@ -266,10 +266,10 @@ impl OrderedBuilder {
         let join = Join { founders, place, is_lent: is_witness, ..Join::default() };
         let options = JoinOptions { join, is_learner: role == JoinAs::Learner, founds_now };
         let payload = group.subscribe_to(Wanted::live().without_history());
-        let inputs = [payload, log.subscribe(), log.for_member(id).subscribe()];
-        let (channels, topics) = (Channels { commands, urgent, status }, (group, log));
-        let task =
-            Task::new(engine, options, topics, inputs, channels, application, (registry, disk));
+        let subscriptions = [payload, log.subscribe(), log.for_member(id).subscribe()];
+        let topics = Topics { group, log, subscriptions };
+        let channels = Channels { commands, urgent, status };
+        let task = Task::new(engine, options, topics, channels, application, registry, disk);
         guard.disarm();
         env::spawn(task.run());
         Ok(Ordered { calls, urgent: urgent_calls, status: watched })

@@ -10,13 +10,16 @@
 //! `engine` is the group without time and sockets, around the protocol of `spinglass-order`. That
 //! crate elects the leader, called the sequencer, in `protocol/election.rs`.
 
+mod addressees;
 mod application;
 mod applied_log;
 mod attachment;
 mod builder;
 mod calls;
+mod consumers;
 mod control;
 mod deadline;
+mod departure;
 mod engine;
 pub(crate) mod fleet;
 mod gate;

@@ -15,21 +15,21 @@ use spinglass_order::placement::Profile;
 use spinglass_order::{Generation, Incarnation, Input, MemberIncarnation, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use super::application::{
-    Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless, fetch,
-};
-use super::attachment::Attachment;
+use super::addressees::Addressees;
+use super::application::{Answer, Application, OrderedView};
 use super::builder::is_wide;
 use super::calls::Calls;
+use super::consumers::Consumers;
 use super::control::ControlMessage;
 use super::deadline::{Deadline, Validity};
+use super::departure::Departure;
 use super::engine::{Engine, Step};
 use super::gate::Progress;
 use super::outgoing::{Outgoing, OwnBatch, StoreMessages};
 use super::over_topics::{self, LARGE_ANSWER_BYTES, SnapshotPacing};
 use super::pending::PendingCalls;
 use super::position::Position;
-use super::readers::{OrderedEvents, Readers};
+use super::readers::OrderedEvents;
 use super::reads::Reader;
 use super::rights::{self, Rights};
 use super::round_trips::RoundTripMeter;
@@ -46,21 +46,6 @@ use spinglass_node::pubsub::topic::TopicHandle;
 
 /// How long the first delivery waits for a state machine or a reader.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
-/// How long a departing member waits for the group to process its leave request before it stops
-/// anyway.
-const LEAVE_TIME: Duration = Duration::from_secs(2);
-/// How long a departing voting replica waits for its removal to commit. The others may first have
-/// to replace a dead leader.
-const KEEPER_LEAVE_TIME: Duration = Duration::from_secs(15);
-/// The minimum timeout for leaving a group, in round trips: enough for the request, the membership
-/// change's commit and one retransmission.
-const LEAVE_ROUND_TRIPS: u32 = 4;
-/// The round trips (two elections) for which a departing voter stays in a leaderless group, since
-/// the others may need its vote to resume.
-const ELECTION_ROUND_TRIPS: u32 = 8;
-
-/// The maximum number of cached per-member control topics. The cache is cleared when it is full.
-const ADDRESSEES_MAX: usize = 1_024;
 
 /// The name of the header in which the leader of a group with a gate sends the time of its clock.
 const CLOCK: &str = "order.clock";
@@ -114,6 +99,14 @@ pub(super) struct Channels {
     pub(super) status: watch::Sender<OrderedStatus>,
 }
 
+/// The topics of an ordered group.
+pub(super) struct Topics {
+    pub(super) group: TopicHandle,
+    pub(super) log: TopicHandle,
+    /// To the payload, to the log, and to this member's own control topic.
+    pub(super) subscriptions: [Subscription; 3],
+}
+
 /// The role and parameters with which a node joins or creates an ordered group.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct JoinOptions {
@@ -149,10 +142,8 @@ pub(super) struct Task {
     meter: RoundTripMeter,
     start: Instant,
     group: TopicHandle,
-    log: TopicHandle,
+    addressees: Addressees,
     calls: Calls,
-    /// A cache of the per-member topics used to send control messages to individual members.
-    members: BTreeMap<MemberId, TopicHandle>,
     /// The subscriptions to the group's payload topic, its log topic, and this member's own control
     /// topic, in that order.
     lines: [ControlTopic; 3],
@@ -161,8 +152,7 @@ pub(super) struct Task {
     /// The commands from handles to process in the current event-loop iteration.
     called: Vec<Command>,
     status: watch::Sender<OrderedStatus>,
-    attachment: Attachment,
-    readers: Readers,
+    consumers: Consumers,
     /// A delivery held until a state machine is attached, with its deadline. A persistent group has
     /// no deadline, since it must not lose its state.
     held: Option<(Step, Option<Duration>)>,
@@ -177,22 +167,12 @@ pub(super) struct Task {
     outgoing: Outgoing,
     last_heartbeat: Bytes,
     pending: PendingCalls,
-    position: Position,
-    /// Whether the application has received its first membership view or snapshot. Any later
-    /// snapshot means that messages were skipped.
-    has_begun: bool,
-    /// Whether subscribers have received a `Skipped` event for missed messages since the last
-    /// membership view.
-    has_skipped: bool,
     pacing: SnapshotPacing,
     /// When the next snapshot chunk may be sent.
     retry: Option<Duration>,
     alarm: Sleep,
     alarm_at: Option<Duration>,
-    /// When this member began to leave the ordered group; `None` if it is not leaving.
-    leaving: Option<Duration>,
-    /// When the ordered group stopped making progress. Meaningful only while the group is paused.
-    paused_at: Duration,
+    departure: Departure,
     is_stopped: bool,
     /// Whether this member was paused when it was removed from the group, so that `Resumed` must be
     /// reported when it rejoins.
@@ -204,12 +184,13 @@ impl Task {
     pub(super) fn new(
         engine: Engine,
         options: JoinOptions,
-        (group, log): (TopicHandle, TopicHandle),
-        subscriptions: [Subscription; 3],
+        topics: Topics,
         Channels { commands, urgent, status }: Channels,
         application: Option<Box<dyn Application>>,
-        (registry, disk): (Registry, Option<WalWriter>),
+        registry: Registry,
+        disk: Option<WalWriter>,
     ) -> Self {
+        let Topics { group, log, subscriptions } = topics;
         let line = |subscription| ControlTopic { subscription, events: VecDeque::new() };
         let pending = PendingCalls::new(is_wide(engine.member().protocol().settings()));
         let calls = Calls::new(&log, core_id(engine.member().protocol().own()));
@@ -221,16 +202,13 @@ impl Task {
             meter: RoundTripMeter::default(),
             start: Instant::now(),
             group,
-            // Control messages are urgent: others wait for them.
-            log: log.for_all(),
-            members: BTreeMap::new(),
+            addressees: Addressees::new(&log),
             lines: subscriptions.map(line),
             commands,
             urgent,
             called: Vec::new(),
             status,
-            attachment: Attachment::new(application),
-            readers: Readers::default(),
+            consumers: Consumers::new(application),
             held: None,
             disk,
             stored: None,
@@ -240,15 +218,11 @@ impl Task {
             outgoing: Outgoing::default(),
             last_heartbeat: Bytes::new(),
             pending,
-            position: Position::default(),
-            has_begun: false,
-            has_skipped: false,
             pacing: SnapshotPacing::default(),
             retry: None,
             alarm: env::sleep(Duration::ZERO),
             alarm_at: None,
-            leaving: None,
-            paused_at: Duration::ZERO,
+            departure: Departure::default(),
             is_stopped: false,
             was_paused: false,
             registry,
@@ -309,22 +283,8 @@ impl Task {
         }
     }
 
-    /// The deadline at which a departing member stops waiting for its removal to commit; `None` if
-    /// it is not leaving.
     fn leaves_at(&self) -> Option<Duration> {
-        let (since, protocol) = (self.leaving?, self.engine.member().protocol());
-        // A keeper counts until the view without it is committed. If all leave at once, no view
-        // follows the one with the last of them.
-        let views = [protocol.latest(), protocol.delivered()];
-        let is_keeper = views.iter().any(|it| it.is_keeper(protocol.own()) && it.members.len() > 1);
-        let rtt = protocol.round_trips().longest();
-        let election = (self.paused_at + rtt * ELECTION_ROUND_TRIPS).saturating_sub(since);
-        let time = match (is_keeper, protocol.is_paused()) {
-            (true, true) => election.clamp(LEAVE_TIME, KEEPER_LEAVE_TIME),
-            (true, false) => KEEPER_LEAVE_TIME,
-            (false, _) => LEAVE_TIME,
-        };
-        Some(since + time.max(rtt * LEAVE_ROUND_TRIPS))
+        self.departure.deadline(self.engine.member().protocol())
     }
 
     // --- waiting
@@ -332,7 +292,7 @@ impl Task {
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let [_, log, own] = &mut self.lines;
         let mut is_ready = log.poll(cx) | own.poll(cx) | self.calls.poll(cx);
-        if self.leaving.is_none() && self.pending.has_capacity() && !self.outgoing.is_full() {
+        if !self.departure.has_begun() && self.pending.has_capacity() && !self.outgoing.is_full() {
             is_ready |= self.poll_call(cx);
         }
         if let Poll::Ready(Some(command)) = self.urgent.poll_recv(cx) {
@@ -390,9 +350,7 @@ impl Task {
     /// sends. Returns whether the task should continue.
     fn turn(&mut self) -> bool {
         let now = self.now();
-        if !self.engine.member().protocol().is_paused() {
-            self.paused_at = now;
-        }
+        self.departure.on_turn(now, self.engine.member().protocol());
         if !self.receive(now) || self.leaves_at().is_some_and(|until| until <= now) {
             return false;
         }
@@ -501,11 +459,11 @@ impl Task {
             }
             Command::Read(reader) => self.engine.read(reader),
             Command::Attach(application, answer) => {
-                let _ = answer.send(self.attachment.attach(application));
+                let _ = answer.send(self.consumers.attach(application));
             }
             Command::Subscribe(answer) => {
                 self.read_only();
-                let _ = answer.send(self.readers.add());
+                let _ = answer.send(self.consumers.subscribe());
             }
             Command::Place(profiles, answer) => drop(answer.send(self.engine.place(now, profiles))),
             Command::Survey { is_new, answer } => self.recover(answer, |it| it.survey(now, is_new)),
@@ -517,8 +475,7 @@ impl Task {
                 self.is_stopped = true;
             }
             Command::Leave | Command::Resign => {
-                if self.leaving.is_none() {
-                    self.leaving = Some(now);
+                if self.departure.begin(now) {
                     self.engine.input(now, Input::Leave);
                 }
             }
@@ -545,8 +502,7 @@ impl Task {
 
     /// Installs a no-op state machine if none has been attached, so that delivery can proceed.
     fn read_only(&mut self) {
-        let is_strict = self.disk.is_some();
-        self.attachment.settle(Stateless { is_strict });
+        self.consumers.settle(self.disk.is_some());
     }
 
     /// Passes all pending messages, snapshots and membership changes to the application. Returns
@@ -567,7 +523,7 @@ impl Task {
                 step,
                 Step::Messages { .. } | Step::Save(..) | Step::Store(_) | Step::Load(..)
             );
-            if needs_one && self.attachment.is_awaited() {
+            if needs_one && self.consumers.awaits_application() {
                 if until.is_none_or(|until| now < until) {
                     self.held = Some((step, until));
                     let join = |status: &mut OrderedStatus| {
@@ -576,7 +532,7 @@ impl Task {
                     self.status.send_if_modified(join);
                     return true;
                 }
-                self.attachment.stop_waiting();
+                self.consumers.stop_waiting();
             }
             if !self.take_step(now, step) {
                 return false;
@@ -585,57 +541,45 @@ impl Task {
     }
 
     fn take_step(&mut self, now: Duration, step: Step) -> bool {
-        if let Step::View(_, generation) = step {
-            self.report_other_group(generation);
-        }
-        let application = self.attachment.application();
         match step {
             Step::Messages { after, from, own, messages } => {
-                self.position = after;
-                self.take_messages(core_id(from), own, messages);
+                self.consumers.on_messages(after, core_id(from), own, messages, &mut self.pending);
             }
             Step::LeftOut(packets) => self.pending.refuse(packets, &OrderedError::LeftOut),
             Step::View(view, generation) => {
-                let view = OrderedView { position: self.position, ..view };
-                application.view(&view);
-                self.members.retain(|member, _| view.members.contains(member));
-                self.status.send_modify(|status| {
-                    (status.is_member, status.view) = (true, view.clone());
-                    (status.survivors, status.generation) = (None, generation);
+                self.addressees.retain(&view.members);
+                let former = self.status.borrow().generation;
+                let is_other_group = former.number == generation.number && former != generation;
+                self.consumers.on_view(view, is_other_group, |view| {
+                    self.status.send_modify(|status| {
+                        (status.is_member, status.view) = (true, view.clone());
+                        (status.survivors, status.generation) = (None, generation);
+                    });
                 });
-                self.readers.dispatch(OrderedEvent::View(view));
-                self.has_begun = true;
                 // A member that returns begins again: nothing else ends its pause.
                 if std::mem::take(&mut self.was_paused) {
                     return self.take_step(now, Step::Paused(false));
                 }
             }
             Step::Save(at, position) => {
-                if let Some(saved) = self.saving.begin((at, position), application) {
+                if let Some(saved) = self.saving.begin((at, position), self.consumers.application())
+                {
                     self.engine.snapshot_encoded(now, saved);
                 }
             }
             Step::Store(record) => {
-                let state = application.save();
+                let state = self.consumers.application().save();
                 self.engine.begin_file(record, &state);
             }
             Step::Load(position, state) => {
-                if application.load(position, &state) {
-                    if position != self.position && self.has_begun {
-                        self.readers.dispatch(OrderedEvent::Skipped { until: position });
-                        self.has_skipped = true;
-                    }
-                    (self.position, self.has_begun) = (position, true);
-                } else {
+                if !self.consumers.on_snapshot(position, &state) {
                     tracing::warn!("invalid snapshot of an ordered group: fetching another");
                     self.engine.input(now, Input::Overrun);
                 }
             }
             Step::Paused(is_paused) => {
-                application.paused(is_paused);
-                self.status.send_modify(|status| status.is_paused = is_paused);
-                let event = if is_paused { OrderedEvent::Paused } else { OrderedEvent::Resumed };
-                self.readers.dispatch(event);
+                let publish = || self.status.send_modify(|status| status.is_paused = is_paused);
+                self.consumers.on_paused(is_paused, publish);
             }
             Step::Survivors(survivors) => {
                 self.status.send_modify(|status| status.survivors = Some(survivors));
@@ -646,7 +590,7 @@ impl Task {
             Step::Out => {
                 let all = Packets { from: 0, until: u64::MAX };
                 self.pending.refuse(all, &OrderedError::Unknown);
-                if self.leaving.is_some() {
+                if self.departure.has_begun() {
                     return false;
                 }
                 self.status.send_modify(|status| {
@@ -659,36 +603,6 @@ impl Task {
             }
         }
         true
-    }
-
-    /// Sends subscribers a `Skipped` event if the new view belongs to a different group, which may
-    /// have reached the same position with other messages.
-    fn report_other_group(&mut self, generation: Generation) {
-        let former = self.status.borrow().generation;
-        let is_other = former.number == generation.number && former != generation;
-        if !std::mem::take(&mut self.has_skipped) && is_other {
-            self.readers.dispatch(OrderedEvent::Skipped { until: self.position });
-        }
-    }
-
-    /// Delivers committed messages to the state machine and subscribers. If this member sent them,
-    /// `own` is the first one's sequence number.
-    fn take_messages(&mut self, from: MemberId, own: Option<u64>, messages: Vec<Bytes>) {
-        let application = self.attachment.application();
-        if application.reads() {
-            fetch(messages.iter());
-        }
-        let mut events = Vec::with_capacity(messages.len());
-        for (payload, offset) in messages.into_iter().zip(0..) {
-            self.position = self.position.next();
-            let message = OrderedMessage { position: self.position, from, payload };
-            let answer = application.message(&message, own.is_some());
-            if let Some(first) = own {
-                self.pending.answer(first + offset, Ok((self.position, answer)));
-            }
-            events.push(OrderedEvent::Message(message));
-        }
-        self.readers.dispatch_all(events);
     }
 
     // --- sending
@@ -708,13 +622,13 @@ impl Task {
             let draft = self.draft(&control);
             let draft = self.mark_heartbeat(&control, draft);
             match to {
-                To::All => self.outgoing.control(&self.log, draft),
+                To::All => self.outgoing.control(self.addressees.all(), draft),
                 To::One(peer) if is_bulk => {
-                    let group = self.member(core_id(peer)).clone();
+                    let group = self.addressees.one(core_id(peer)).clone();
                     self.outgoing.part(&group, draft);
                 }
                 To::One(peer) => {
-                    let group = self.member(core_id(peer)).for_all();
+                    let group = self.addressees.one(core_id(peer)).for_all();
                     self.outgoing.control(&group, draft);
                 }
             }
@@ -730,7 +644,7 @@ impl Task {
             && let Some((to, part)) = self.engine.poll_part(bytes)
         {
             // Snapshots are large, and not urgent.
-            let group = self.member(MemberId(to.0)).clone();
+            let group = self.addressees.one(MemberId(to.0)).clone();
             self.outgoing.part(&group, self.draft(&part));
         }
         let expiry = self.engine.header_expiry(now);
@@ -765,17 +679,6 @@ impl Task {
         }
     }
 
-    /// Returns the topic on which control messages are sent to `member` alone, creating and caching
-    /// it if needed.
-    fn member(&mut self, member: MemberId) -> &TopicHandle {
-        // Learners come and go without a view.
-        if self.members.len() >= ADDRESSEES_MAX {
-            self.members.clear();
-        }
-        let log = &self.log;
-        self.members.entry(member).or_insert_with(|| log.for_member(member))
-    }
-
     fn publish_status(&self) {
         let protocol = self.engine.member().protocol();
         let sequencer = core_id(protocol.latest().opened.1);
@@ -786,7 +689,7 @@ impl Task {
         let now = (sequencer, lag, protocol.is_returning(), protocol.is_learner());
         self.status.send_if_modified(|status| {
             // Each message changes the position, so nobody is woken by that alone.
-            status.position = self.position;
+            status.position = self.consumers.position();
             status.voters.clear();
             status.voters.extend(protocol.latest().keepers().map(|it| core_id(it.life)));
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
