@@ -22,7 +22,6 @@ use crate::budget::take_one;
 use crate::crypto::{Crypto, Epoch, Hash, Offer};
 use crate::id::MemberId;
 use crate::security::handshake::Rank;
-use crate::wire::Put;
 use crate::wire::link::Link;
 use crate::wire::security::keys::context;
 pub use crate::wire::security::keys::{KeyAsk, KeyGive};

@@ -1,4 +1,4 @@
-//! What has changed in the table, until the node has taken note of it.
+//! The table's changes, until the node has taken note of them.
 //!
 //! Invariant: the revision rises with every row that is merged or dropped.
 

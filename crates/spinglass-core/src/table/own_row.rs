@@ -1,4 +1,4 @@
-//! What this agent says in its own row, and when it must issue that row again.
+//! The content of this agent's own row, and when the agent must issue it again.
 //!
 //! Invariants: the row's version never goes back; every change of its content makes it due; a
 //! suspended agent issues nothing.

@@ -1,4 +1,4 @@
-//! What an agent may still send of its tables in this round.
+//! The bytes of its tables that an agent may still send in this round.
 //!
 //! Invariant: comparisons never use up the bytes for news, nor inventories those for rows.
 

@@ -33,7 +33,7 @@ const SETTLE: Duration = Duration::from_secs(5);
 const FITTED: usize = 1;
 
 /// Settings of the gravitational gossip experiment, in which each class of members should receive a
-/// given fraction (rating) of all messages.
+/// given fraction of all messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Ratings {

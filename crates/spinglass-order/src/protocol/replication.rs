@@ -266,8 +266,8 @@ impl Protocol {
     /// Requests the missing packets of the next log entry. Includes the same sender's packets for
     /// later entries, since a member that was offline lacks many.
     fn want_packets(&mut self, sender: MemberIncarnation, packets: Packets, out: &mut Outbox) {
-        if matches!(self.transfer.loading(), Some(Loading::Fetching(at)) if self.replica.ready().at.index < at)
-        {
+        let ready = self.replica.ready().at.index;
+        if matches!(self.transfer.loading(), Some(Loading::Fetching(at)) if ready < at) {
             // The snapshot covers them, and needs the link.
             return;
         }

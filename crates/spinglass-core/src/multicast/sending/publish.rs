@@ -376,7 +376,7 @@ impl Multicast {
         let Some(topic) = next else { return false };
         let available = available.min(self.burst_limit(topic, cx));
         let cut = |sender: &mut Sender| {
-            // A stream's first packets leave room for their sender's record, which few may know yet.
+            // A stream's first packets leave room for their sender's record, which few know yet.
             let packet_bytes = if sender.packets_made() < INTRODUCED_PACKETS {
                 self.capacity.introduced_bytes()
             } else {

@@ -98,9 +98,9 @@ mod tests {
 
     #[test]
     fn a_new_subscriber_is_owed_nothing_from_before_its_start() {
-        let sieve = |rating| Sieve::new(Share { rating, ..Share::ALL }, &StreamId::default());
-        let mut sampling = Sampling::new(sieve(Rating::NONE));
-        sampling.change(sieve(Rating::ALL), 1);
+        let sieve = |share| Sieve::new(share, &StreamId::default());
+        let mut sampling = Sampling::new(sieve(Share::NONE));
+        sampling.change(sieve(Share::ALL), 1);
         assert!(sampling.is_outdated() && !sampling.took(100));
         sampling.take_from(50);
         assert!(!sampling.is_raised() && !sampling.took(49) && sampling.took(50));

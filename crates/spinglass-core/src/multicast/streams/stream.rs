@@ -1,5 +1,5 @@
-//! One packet stream at one member: the decisions that combine its window of packets, the share that
-//! the member takes, and the state of its delivery.
+//! One packet stream at one member: the decisions that combine its window of packets, the share
+//! that the member takes, and the state of its delivery.
 
 use alloc::boxed::Box;
 
@@ -331,7 +331,7 @@ impl Stream {
                     self.window.set_absent(sequence, unseen);
                 }
                 (Some(Slot::PassedOver), Slot::Missing) => {
-                    self.window.set_missing(sequence, Hole::new(now, round, self.load))
+                    self.window.set_missing(sequence, Hole::new(now, round, self.load));
                 }
                 _ => (),
             }

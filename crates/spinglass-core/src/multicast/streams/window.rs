@@ -48,7 +48,7 @@ pub(in crate::multicast) struct Window {
     dropped: Released,
 }
 
-/// What a stream spares from a release, whatever its age.
+/// The packets that a stream spares from a release, whatever their age.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Spared {
     /// The first retained packet.

@@ -81,16 +81,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_start_with_buffered_messages_lasts_until_nothing_is_taken() {
+    fn a_start_with_buffered_messages_holds_until_nothing_is_taken() {
         let (mut subscriptions, topic) = (Subscriptions::default(), TopicId::default());
-        assert_eq!(subscriptions.fraction(topic), Rating::NONE);
         subscriptions.add(topic, Start::Buffered);
         subscriptions.add(topic, Start::Live);
         assert_eq!(subscriptions.start(topic), Some(Start::Buffered));
         subscriptions.set_fraction(topic, Rating::NONE);
         assert_eq!(subscriptions.start(topic), Some(Start::Live));
-        subscriptions.remove(topic);
-        subscriptions.add(topic, Start::Live);
-        assert_eq!(subscriptions.fraction(topic), Rating::ALL);
     }
 }

@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::crypto::identity::Chain;
-use crate::crypto::{Crypto, Hash, Offer, SealedKey, Signature};
+use crate::crypto::{Hash, Offer, SealedKey, Signature};
 use crate::wire::link::VERSION;
 use crate::wire::{Malformed, Put, Reader};
 

@@ -58,12 +58,12 @@ impl Ballot {
         self.voted_for = Some((candidate, intent));
     }
 
-    /// Forgets for whom this member voted. It cannot repeat that vote, nor cast another in the term.
+    /// Forgets for whom this member voted. It then casts no vote in this term any more.
     pub(crate) const fn forget_vote(&mut self) {
         self.voted_for = None;
     }
 
-    /// What must be on disk before a vote leaves.
+    /// The part that must be on disk before a vote leaves.
     pub(crate) fn hard_state(&self) -> HardState {
         if self.abandoned_term > self.term {
             return HardState { term: self.abandoned_term, voted_for: None };

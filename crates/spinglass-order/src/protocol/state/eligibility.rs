@@ -1,4 +1,4 @@
-//! What the host has said about the members' fitness to vote and to lead.
+//! The members' fitness to vote and to lead, as the host has reported it.
 //!
 //! Invariant: each set is bounded, whatever the host says.
 
