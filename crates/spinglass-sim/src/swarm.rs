@@ -216,12 +216,12 @@ fn publish(
     for member in 0..knobs.publishers {
         for _ in 0..rng.below(8) {
             let bytes = rng.below(knobs.message_bytes_max) as usize;
-            say(world, checker, (member, topic), bytes);
+            say(world, checker, member, topic, bytes);
         }
     }
 }
 
-fn say(world: &mut World, checker: &mut Checker, (member, topic): (usize, TopicId), bytes: usize) {
+fn say(world: &mut World, checker: &mut Checker, member: usize, topic: TopicId, bytes: usize) {
     if world.node(member).is_none() {
         return;
     }
@@ -263,7 +263,7 @@ fn live(world: &mut World, checker: &mut Checker, topic: TopicId, knobs: &Knobs)
         pairs.iter().map(|(to, from)| delivered(checker, world, *to, *from)).collect();
     for _ in 0..LIVE_MESSAGES {
         for member in 0..knobs.publishers {
-            say(world, checker, (member, topic), 300);
+            say(world, checker, member, topic, 300);
         }
         world.run(Duration::from_millis(20), checker);
     }

@@ -194,7 +194,7 @@ impl Registry {
         health: Health,
         reason: &str,
     ) -> Result<(), RegistryError> {
-        self.0.change(|it| it.report(name, port, (health, reason), self.0.now())).map(drop)
+        self.0.change(|it| it.report(name, port, health, reason, self.0.now())).map(drop)
     }
 
     /// Reports a service's health, and waits until the report is saved and visible.
@@ -208,7 +208,7 @@ impl Registry {
         health: Health,
         reason: &str,
     ) -> Result<(), RegistryError> {
-        let keys = self.0.change(|it| it.report(name, port, (health, reason), self.0.now()))?;
+        let keys = self.0.change(|it| it.report(name, port, health, reason, self.0.now()))?;
         match self.commit(&keys, Duration::ZERO).await {
             Err(RegistryError::File(_)) => Ok(()),
             result => result,

@@ -207,7 +207,7 @@ async fn serve_connection<S>(
 {
     let (mut sink, stream) = socket.split();
     let closing = tokio::select! {
-        closing = write_frames(&mut sink, (events, form), shared) => closing,
+        closing = write_frames(&mut sink, events, form, shared) => closing,
         closing = read_frames(stream, publisher, shared) => closing,
     };
     let frame = closing.map(|Closing(code, mut reason)| {
@@ -227,7 +227,8 @@ async fn serve_connection<S>(
 /// written.
 async fn write_frames<S>(
     sink: &mut SplitSink<WebSocketStream<S>, Message>,
-    (events, form): (BoxStream<'_, Update>, Form),
+    events: BoxStream<'_, Update>,
+    form: Form,
     shared: &Shared,
 ) -> Option<Closing>
 where

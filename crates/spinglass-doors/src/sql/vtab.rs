@@ -306,7 +306,7 @@ unsafe impl VTabCursor for LiveCursor {
             Rows::Items(listing) => {
                 let item = listing.items.get(self.at).ok_or_else(|| failed("no current row"))?;
                 let fields = || self.fields.get_or_init(|| item.fields());
-                let cell = live::items::value(&self.shape, column, (item, listing.now), fields);
+                let cell = live::items::value(&self.shape, column, item, listing.now, fields);
                 context.set_result(&cell)
             }
         }

@@ -213,7 +213,7 @@ impl Client {
                     _ => measured.unwrap_or_else(|| Rtt::with_sample(None, sample)),
                 };
                 let key = attempt.share.session_key(&answer.share);
-                let session = Session::new((Role::Client, peer.connection), key, Some(rtt), cx.now);
+                let session = Session::new(Role::Client, peer.connection, key, Some(rtt), cx.now);
                 (peer.state, peer.was_unavailable) = (State::Open(Box::new(session)), false);
                 self.active.insert(from);
             }

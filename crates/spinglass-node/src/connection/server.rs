@@ -135,7 +135,7 @@ impl Server {
             let welcome = Handshake::new((Step::Welcome, id.1, share.public()), from, cx.signer);
             let key = share.session_key(&hello.share);
             let connection = Connection {
-                session: Session::new((Role::Server, id.1), key, path.rtt, cx.now),
+                session: Session::new(Role::Server, id.1, key, path.rtt, cx.now),
                 welcome: Some(welcome),
                 last_seen: cx.now,
                 partial: BTreeMap::new(),

@@ -76,7 +76,8 @@ pub(super) struct Session {
 
 impl Session {
     pub(super) fn new(
-        (role, connection): (Role, u64),
+        role: Role,
+        connection: u64,
         key: SessionKey,
         rtt: Option<Rtt>,
         now: Instant,

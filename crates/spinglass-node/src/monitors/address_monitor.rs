@@ -89,7 +89,8 @@ struct Observed {
 pub(crate) async fn choose(
     bound: SocketAddr,
     multicast: Option<MulticastPath>,
-    (seeds, name): (&[SocketAddr], Option<&HostPort>),
+    seeds: &[SocketAddr],
+    name: Option<&HostPort>,
 ) -> SocketAddr {
     let at_port = |ip| SocketAddr::new(ip, bound.port());
     if let Some(path) = multicast {

@@ -37,7 +37,8 @@ pub(crate) fn spawn(
     address: SocketAddr,
     reached: Reachability,
     (seeds, names): (Vec<Seed>, Vec<HostPort>),
-    (shared, tasks): (&Arc<Shared>, &mut Vec<Scoped>),
+    shared: &Arc<Shared>,
+    tasks: &mut Vec<Scoped>,
 ) {
     tasks.push(Scoped::spawn(mismatch::watch(address, seeds, Arc::clone(shared))));
     for name in names {

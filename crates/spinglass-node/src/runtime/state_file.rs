@@ -69,7 +69,8 @@ impl StateFile {
         state: &Path,
         incarnation: Incarnation,
         unwritten: Option<&io::Error>,
-        (alarms, now): (&Arc<Alarms>, Instant),
+        alarms: &Arc<Alarms>,
+        now: Instant,
     ) -> (Self, Vec<SocketAddr>) {
         let known = load(&beside(state, ".peers"));
         if let Some(error) = unwritten {

@@ -503,7 +503,7 @@ impl Task {
                 }
             }
         }
-        prober.receive(&mut datagrams, (routes, traffic), now.monotonic);
+        prober.receive(&mut datagrams, routes, traffic, now.monotonic);
         if !datagrams.is_empty() {
             driver.handle_datagrams(now, &mut datagrams);
         }

@@ -242,7 +242,7 @@ impl Settings {
         let identity = Identity { incarnation, salt, address, region, name };
         let (seed, clock) = (env::random(), Clock::start());
         let remember = |path: &Path| {
-            StateFile::open(path, incarnation, unwritten.as_ref(), (&alarms, clock.monotonic()))
+            StateFile::open(path, incarnation, unwritten.as_ref(), &alarms, clock.monotonic())
         };
         let (state_file, remembered) = self.state.as_deref().map(remember).unzip();
         let (mut seeds, names) = self.split_seeds();
@@ -333,7 +333,7 @@ impl Settings {
         let mut task = task.with_directive_file(directive_file).with_function_file(function_file);
         task.add_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
         let seeds = (self.seeds.clone(), names);
-        monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));
+        monitors::spawn(address, self.reached(bound), seeds, &shared, &mut background);
         background
             .push(Scoped::spawn(clock::watch(node_status.clone(), Arc::clone(&shared.alarms))));
         let names_file =
@@ -589,7 +589,7 @@ impl Settings {
             return Err(StartError::NothingToAdvertise(bound));
         }
         let (addresses, names) = self.split_seeds();
-        Ok(address_monitor::choose(bound, self.multicast, (&addresses, names.first())).await)
+        Ok(address_monitor::choose(bound, self.multicast, &addresses, names.first()).await)
     }
 
     fn choose_incarnation(&self) -> Result<Chosen, StartError> {

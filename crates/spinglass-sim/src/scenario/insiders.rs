@@ -183,7 +183,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let span = BETWEEN.as_secs_f64() * messages as f64;
     let bytes_per_second = (sent(&world) - before) as f64 / good.len() as f64 / span;
     world.run(REST, &mut watch);
-    report(parameters, &world, watch, (&good, &equivocators), bytes_per_second)
+    report(parameters, &world, watch, &good, &equivocators, bytes_per_second)
 }
 
 /// Starts a group of certified members that know each other.
@@ -239,7 +239,8 @@ fn report(
     parameters: &Parameters,
     world: &World,
     mut watch: Watch,
-    (good, equivocators): (&[usize], &[usize]),
+    good: &[usize],
+    equivocators: &[usize],
     bytes_per_second: f64,
 ) -> Report {
     let receivers = good.len() - 1;

@@ -209,7 +209,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let paid: Vec<f64> = (0..members).map(paid).collect();
     world.run(SETTLE, &mut watch);
     let untaken = (0..members).map(|member| world.stats(member).packets_untaken).sum();
-    report(parameters, &taken, &paid, messages, (watch, untaken))
+    report(parameters, &taken, &paid, messages, watch, untaken)
 }
 
 fn bytes_of(world: &World, member: usize) -> u64 {
@@ -259,7 +259,8 @@ fn report(
     taken: &BTreeMap<(usize, TopicId), Rating>,
     paid: &[f64],
     messages: u64,
-    (watch, untaken): (Watch, u64),
+    watch: Watch,
+    untaken: u64,
 ) -> Report {
     let long = (0..messages).filter(|number| is_long(*number)).count() as u64;
     let mut by_fraction: BTreeMap<Rating, OfRating> = BTreeMap::new();

@@ -89,7 +89,8 @@ impl Payloads {
     /// loss events to `news`. Returns whether it was newly stored.
     pub(super) fn take(
         &mut self,
-        (member, number): (MemberIncarnation, u64),
+        member: MemberIncarnation,
+        number: u64,
         bytes: Bytes,
         bytes_max: usize,
         news: &mut Vec<Input>,
@@ -313,7 +314,7 @@ mod tests {
 
     fn take(payloads: &mut Payloads, number: u64) -> Vec<Input> {
         let mut news = Vec::new();
-        payloads.take((SENDER, number), vec![number as u8; 1000].into(), HELD_BYTES_MAX, &mut news);
+        payloads.take(SENDER, number, vec![number as u8; 1000].into(), HELD_BYTES_MAX, &mut news);
         news
     }
 
@@ -361,7 +362,7 @@ mod tests {
         let mut news = Vec::new();
         let large = Bytes::from(vec![0; 1 << 20]);
         for number in 0..200 {
-            payloads.take((SENDER, number), large.clone(), HELD_BYTES_MAX, &mut news);
+            payloads.take(SENDER, number, large.clone(), HELD_BYTES_MAX, &mut news);
         }
         assert!(payloads.bytes <= HELD_BYTES_MAX);
         let is_lost = |input: &&Input| matches!(input, Input::Lost { .. });
@@ -374,7 +375,7 @@ mod tests {
                     member: MemberId([byte; 16]),
                     incarnation: Incarnation(incarnation),
                 };
-                payloads.take((member, 0), Bytes::new(), HELD_BYTES_MAX, &mut news);
+                payloads.take(member, 0, Bytes::new(), HELD_BYTES_MAX, &mut news);
             }
         }
         assert!(payloads.senders.len() <= SENDERS_MAX);

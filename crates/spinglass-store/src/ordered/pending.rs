@@ -57,7 +57,8 @@ impl PendingCalls {
 
     pub(super) fn add(
         &mut self,
-        (started, deadline): (Duration, Option<Deadline>),
+        started: Duration,
+        deadline: Option<Deadline>,
         number: u64,
         bytes: usize,
         answer: oneshot::Sender<Committed>,
@@ -122,10 +123,10 @@ mod tests {
             [(SPAN_MAX, false, true), (2 * SPAN_MAX, false, false), (2 * SPAN_MAX, true, true)]
         {
             let mut pending = PendingCalls::new(is_wide);
-            pending.add((Duration::ZERO, None), 0, 1, oneshot::channel().0);
-            pending.add((span, None), 1, 1, oneshot::channel().0);
+            pending.add(Duration::ZERO, None, 0, 1, oneshot::channel().0);
+            pending.add(span, None, 1, 1, oneshot::channel().0);
             assert!(pending.has_capacity());
-            pending.add((span, None), 2, BYTES_MIN, oneshot::channel().0);
+            pending.add(span, None, 2, BYTES_MIN, oneshot::channel().0);
             assert_eq!(pending.has_capacity(), has_capacity);
             pending.answer(0, Ok(Default::default()));
             assert!(pending.has_capacity());
@@ -140,12 +141,7 @@ mod tests {
         let deadline = Deadline { offered_until: start + SPAN_MAX, ordered_by: None };
         for number in 0..5 {
             let (answer, caller) = oneshot::channel();
-            pending.add(
-                (Duration::ZERO, (number == 2).then(|| deadline.clone())),
-                number,
-                1,
-                answer,
-            );
+            pending.add(Duration::ZERO, (number == 2).then(|| deadline.clone()), number, 1, answer);
             callers.push(caller);
         }
         for number in [0, 4] {
@@ -165,7 +161,7 @@ mod tests {
         let mut calls = Vec::new();
         let mut add = |pending: &mut PendingCalls, bytes| {
             let (sender, call) = oneshot::channel();
-            pending.add((Duration::ZERO, None), calls.len() as u64, bytes, sender);
+            pending.add(Duration::ZERO, None, calls.len() as u64, bytes, sender);
             calls.push(call);
         };
         add(&mut pending, 16 << 20);

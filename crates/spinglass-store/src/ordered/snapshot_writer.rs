@@ -28,7 +28,8 @@ impl SnapshotWriter {
     /// `None` if a background thread does it.
     pub(super) fn begin(
         &mut self,
-        (at, position): (Index, Position),
+        at: Index,
+        position: Position,
         application: &mut dyn Application,
     ) -> Option<Saved> {
         let has_capacity = self.0.len() < THREADS_MAX;
@@ -96,7 +97,7 @@ mod tests {
     async fn snapshots_are_saved_in_the_background_up_to_the_thread_limit() {
         let (goes, waits): (Vec<_>, Vec<_>) = (0..=THREADS_MAX).map(|_| channel()).unzip();
         let (mut saving, mut slow) = (SnapshotWriter::default(), Slow(waits));
-        let mut begin = |at| saving.begin((Index(at), Position(at)), &mut slow);
+        let mut begin = |at| saving.begin(Index(at), Position(at), &mut slow);
         let saved = |at| (Index(at), EncodedSnapshot::new(Position(at), b"state"));
         assert_eq!([begin(1), begin(2), begin(3)], [None, None, Some(saved(3))]);
         for go in goes.iter() {

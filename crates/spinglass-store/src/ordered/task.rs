@@ -12,7 +12,7 @@ use spinglass_core::internal::as_heartbeat;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::message::{Body, Join, To};
 use spinglass_order::placement::Profile;
-use spinglass_order::{Generation, Incarnation, Input, MemberIncarnation, Packets};
+use spinglass_order::{Incarnation, Input, MemberIncarnation, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::addressees::Addressees;
@@ -454,7 +454,7 @@ impl Task {
                 self.read_only();
                 self.promote(now);
                 let number = self.engine.number();
-                self.pending.add((now, deadline), number, bytes.len(), answer);
+                self.pending.add(now, deadline, number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
             }
             Command::Read(reader) => self.engine.read(reader),
@@ -562,8 +562,7 @@ impl Task {
                 }
             }
             Step::Save(at, position) => {
-                if let Some(saved) = self.saving.begin((at, position), self.consumers.application())
-                {
+                if let Some(saved) = self.saving.begin(at, position, self.consumers.application()) {
                     self.engine.snapshot_encoded(now, saved);
                 }
             }

@@ -56,7 +56,8 @@ impl WalBuffer {
     pub(super) fn begin<'a>(
         &mut self,
         record: u64,
-        (position, state): (Position, &[u8]),
+        position: Position,
+        state: &[u8],
         messages: impl IntoIterator<Item = (MemberIncarnation, u64, &'a Bytes)>,
     ) {
         if self.begins != Some(record) {
@@ -110,10 +111,10 @@ mod tests {
         written.message(sender, 1, b"second");
         written.record(&record(3, None));
         assert_eq!(written.poll(), None);
-        written.begin(1, (Position(5), b"old"), []);
+        written.begin(1, Position(5), b"old", []);
         assert_eq!(written.poll(), None);
         let second = Bytes::from_static(b"second");
-        written.begin(2, (Position(5), b"state"), [(sender, 1, &second)]);
+        written.begin(2, Position(5), b"state", [(sender, 1, &second)]);
         let Some(Write::Replace(bytes, 3)) = written.poll() else { panic!("there is a new file") };
         let last = records::read(&bytes, TAG.len()).records.pop().unwrap();
         assert_eq!(bytes[last], [RECORD, 3]);

@@ -98,7 +98,8 @@ impl Leases {
     async fn renew(
         &self,
         backend: &Backend,
-        (sessions, least): (Vec<u64>, Lease),
+        sessions: Vec<u64>,
+        least: Lease,
     ) -> Result<(Vec<u64>, Instant), OrderedError> {
         let sent = Instant::now();
         let for_path = Lease::for_round_trip(backend.round_trip().await);
@@ -178,7 +179,7 @@ async fn renew_at(backend: Option<Backend>, leases: &Leases, sessions: &[u64], l
     // The wait for a backend may have outlasted a lease. A renewal would keep the lock from others.
     let held: Vec<u64> = sessions.iter().copied().filter(|it| leases.is_held(*it)).collect();
     let Some(backend) = backend.filter(|_| !held.is_empty()) else { return };
-    if let Ok((alive, until)) = leases.renew(&backend, (held, least)).await {
+    if let Ok((alive, until)) = leases.renew(&backend, held, least).await {
         leases.confirm(sessions, alive, until);
     }
 }
@@ -271,7 +272,7 @@ impl Store {
                 Ok(Changed::Waiting) => {
                     if least > Lease::BASE {
                         // It keeps its place as long as the lock would. The next turn tries again.
-                        let renewal = self.0.link.leases.renew(&backend, (vec![session], least));
+                        let renewal = self.0.link.leases.renew(&backend, vec![session], least);
                         drop(self.while_routed(&backend, renewal).await);
                     }
                     env::timeout(WAITER_RENEWS_EVERY, backend.wait_in_queue(name, session)).await;
@@ -306,7 +307,7 @@ impl Store {
         if Lease::for_commit_time(commit_time).max(least) == Lease::BASE {
             return Some(sent + Lease::BASE.held_for());
         }
-        let (sent, renewal) = (Instant::now(), leases.renew(backend, (vec![session], least)));
+        let (sent, renewal) = (Instant::now(), leases.renew(backend, vec![session], least));
         let (alive, until) = self.while_routed(backend, renewal).await.ok()?;
         (alive == [session] && until.since(Instant::now()) > sent.elapsed()).then_some(until)
     }

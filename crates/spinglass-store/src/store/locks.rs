@@ -93,7 +93,8 @@ impl Locks {
         at: Position,
         name: String,
         holder: Holder,
-        (waits, run): (bool, Option<String>),
+        waits: bool,
+        run: Option<String>,
     ) -> Changed {
         let is_it = |(lock, done): &(String, String)| *lock == name && run.as_ref() == Some(done);
         if self.runs.iter().any(is_it) {

@@ -136,9 +136,7 @@ impl Store {
         let report = StoreReport { file: files.log.clone(), ..StoreReport::default() };
         let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });
         let (link, (requests, inbox)) = (Arc::new(Link::new(files)), mpsc::channel(REQUESTS_MAX));
-        env::spawn(
-            Supervisor::new(&node, registry, options, (Arc::clone(&link), routes)).run(inbox),
-        );
+        env::spawn(Supervisor::new(&node, registry, options, Arc::clone(&link), routes).run(inbox));
         env::spawn(monitor::watch_size(route.clone(), Arc::clone(&node.shared().alarms)));
         let own = node.shared().id();
         let (role, machine) = (options.role, options.machine_number().unwrap_or_default());

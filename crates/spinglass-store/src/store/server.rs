@@ -131,14 +131,14 @@ impl Server {
                         let (caller, run) = (message.stream.sender, count_of(&message, REPLICA));
                         let confirms = count_of(&message, CONFIRMS).is_some();
                         let via = Via::Topic { confirms };
-                        self.begin((caller, via), (run, &message.payload), &done);
+                        self.begin(caller, via, run, &message.payload, &done);
                     }
                     Some(_) => (),
                     None => return,
                 },
                 Some(Incoming { caller, mut request, responder }) = calls.recv() => {
                     let run = request.try_get_u64_le().ok();
-                    self.begin((caller, Via::Connection(responder)), (run, &request), &done);
+                    self.begin(caller, Via::Connection(responder), run, &request, &done);
                 }
             }
         }
@@ -148,8 +148,10 @@ impl Server {
     /// replica. The caller retries a request that is dropped here.
     fn begin(
         &mut self,
-        (caller, via): (MemberId, Via),
-        (run, bytes): (Option<u64>, &Bytes),
+        caller: MemberId,
+        via: Via,
+        run: Option<u64>,
+        bytes: &Bytes,
         done: &mpsc::UnboundedSender<(Id, Option<Answer>)>,
     ) {
         let Some((number, call)) = Call::read(bytes) else { return };

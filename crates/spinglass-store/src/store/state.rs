@@ -218,7 +218,7 @@ impl State {
             }
             Change::Lock { name, session, waits, run } => {
                 let (holder, fence) = (self.caller(&name, from, session), self.locks.fence);
-                let changed = self.locks.lock(self.applied, name.clone(), holder, (waits, run));
+                let changed = self.locks.lock(self.applied, name.clone(), holder, waits, run);
                 let has_lease = matches!(changed, Changed::Held(_) | Changed::Waiting);
                 self.note_session(session, has_lease.then_some(name), fence);
                 changed

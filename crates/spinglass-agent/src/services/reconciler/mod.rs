@@ -189,7 +189,8 @@ impl Reconciler {
         &mut self,
         name: &str,
         port: Option<u16>,
-        (health, reason): (Health, &str),
+        health: Health,
+        reason: &str,
         now: Duration,
     ) -> Result<Vec<Key>, RegistryError> {
         let mut keys = self.select(name, port)?;

@@ -145,7 +145,7 @@ impl World {
                 }
             }
             9 | 10 => {
-                let keys = self.reconciler.report(&name, None, (Health::Passing, ""), self.now);
+                let keys = self.reconciler.report(&name, None, Health::Passing, "", self.now);
                 self.reports.extend(keys.into_iter().flatten().map(|key| (key, self.now)));
             }
             11 => {

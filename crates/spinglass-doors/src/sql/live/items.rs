@@ -64,7 +64,8 @@ pub(in crate::sql) fn shape(fields: &[(String, Holds)]) -> Shape {
 pub(in crate::sql) fn value<'a>(
     shape: &Shape,
     column: usize,
-    (item, now): (&Item, SystemTime),
+    item: &Item,
+    now: SystemTime,
     fields: impl FnOnce() -> &'a Row,
 ) -> Cell {
     if let Some((_, _, value)) = COLUMNS.get(column) {

@@ -68,7 +68,8 @@ impl Forwarding {
     pub(super) fn open(
         &mut self,
         datagrams: &mut Vec<Datagram<'_>>,
-        (routes, traffic): (&Routes, &mut Ledger),
+        routes: &Routes,
+        traffic: &mut Ledger,
         now: Instant,
     ) {
         datagrams.retain_mut(|datagram| {
@@ -178,7 +179,7 @@ mod tests {
         envelope.encode(&mut bytes);
         bytes.extend([1; 1000]);
         let mut datagrams = vec![Datagram { from, bytes: &mut bytes }];
-        it.open(&mut datagrams, (&routes(), &mut Ledger::default()), now);
+        it.open(&mut datagrams, &routes(), &mut Ledger::default(), now);
         datagrams.first().map(|it| (it.from, it.bytes.len()))
     }
 

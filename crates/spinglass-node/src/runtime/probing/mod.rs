@@ -164,11 +164,12 @@ impl Prober {
     pub(crate) fn receive(
         &mut self,
         datagrams: &mut Vec<Datagram<'_>>,
-        (routes, traffic): (&Routes, &mut Ledger),
+        routes: &Routes,
+        traffic: &mut Ledger,
         now: Instant,
     ) {
         traffic.received(datagrams, routes);
-        self.forwarding.open(datagrams, (routes, traffic), now);
+        self.forwarding.open(datagrams, routes, traffic, now);
     }
 
     /// Forwards, answers signals, sends those that are due, and updates routes and alarms.

@@ -359,7 +359,7 @@ impl Engine {
             let Some(Run { sender, first, messages }) = left else { continue };
             for (bytes, number) in messages.into_iter().zip(first..=u64::MAX) {
                 let is_new =
-                    self.payloads.take((sender, number), bytes.clone(), bytes_max, &mut news);
+                    self.payloads.take(sender, number, bytes.clone(), bytes_max, &mut news);
                 if let Some(written) = written.as_mut().filter(|_| is_new) {
                     written.message(sender, number, &bytes);
                 }
@@ -606,7 +606,7 @@ impl Engine {
         let delivered = self.member.protocol().delivered();
         let next = |sender| sent_by(delivered, sender).map_or(0, |member| member.next);
         if let Some(written) = &mut self.written {
-            written.begin(record, (self.position, state), self.payloads.behind(next));
+            written.begin(record, self.position, state, self.payloads.behind(next));
         }
     }
 

@@ -158,7 +158,7 @@ impl Client {
             };
             if let Some(held) = held {
                 let longest_ms = if dice.chance(50) { 30_000 } else { 2_000 };
-                self.hold((machine, job), held, dice.between(0, longest_ms)).await;
+                self.hold(machine, job, held, dice.between(0, longest_ms)).await;
             }
             if is_stopping(&self.store) {
                 return;
@@ -218,7 +218,8 @@ impl Client {
 
     async fn hold(
         &self,
-        (machine, mut job): (usize, Job),
+        machine: usize,
+        mut job: Job,
         (id, guard): (StoreId, Guard),
         duration: Duration,
     ) {

@@ -115,7 +115,8 @@ impl Supervisor {
         node: &NodeHandle,
         registry: Registry,
         options: StoreOptions,
-        (link, route): (Arc<Link>, watch::Sender<Route>),
+        link: Arc<Link>,
+        route: watch::Sender<Route>,
     ) -> Self {
         Self {
             facts: observe::first_facts(node, options, link.files.log.is_some()),
