@@ -46,7 +46,8 @@ impl Held {
     /// Creates a test packet of `bytes` bytes that all have the value `byte`.
     #[cfg(test)]
     pub(crate) fn filled(byte: u8, bytes: usize) -> Self {
-        let content = (bytes - LEAF_HEADER_BYTES - crate::multicast::proof_bytes(1)) as u16;
+        let proof = crate::wire::multicast::packet::proof_bytes(1);
+        let content = (bytes - LEAF_HEADER_BYTES - proof) as u16;
         let span = Span { index: 0, packets: 1, count: 1 };
         let shape = Shape { span, stride: content, last: content };
         HeldRun::new(0, alloc::vec![byte; bytes].into(), shape, Layout::Whole, 0).head
