@@ -3,7 +3,6 @@
 //! Invariants: committed entries are never replaced; only they are dropped from the front.
 
 use alloc::collections::VecDeque;
-use alloc::vec::Vec;
 
 use crate::entry::{Entry, Slice};
 use crate::ids::{Index, Reach};
@@ -149,15 +148,14 @@ impl Log {
     }
 
     /// The entries that follow `after`, up to `until`.
-    pub(crate) fn between(&self, after: Index, until: Index) -> Vec<&Entry> {
+    pub(crate) fn between(&self, after: Index, until: Index) -> impl Iterator<Item = &Entry> {
         let entries = self.entries.iter().skip(after.since(self.start.index));
-        entries.take(until.since(after)).collect()
+        entries.take(until.since(after))
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use alloc::vec;
 
     use super::*;
     use crate::entry::Kind;
@@ -213,7 +211,7 @@ mod tests {
         let mut log = log(&[1, 2], 1);
         assert!(log.drop_first().is_some());
         assert_eq!(log.drop_first(), None);
-        assert_eq!(log.between(Index(1), Index(2)), vec![&entry(2)]);
+        assert!(log.between(Index(1), Index(2)).eq([&entry(2)]));
         assert!(log.commit(Index(9)) && !log.commit(Index(9)));
         assert_eq!((log.committed(), log.uncommitted(), log.committed_held()), (Index(2), 0, 1));
     }

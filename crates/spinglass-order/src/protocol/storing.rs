@@ -71,11 +71,8 @@ impl Protocol {
             (self.replica.log().start().0..=self.replica.log().last().index.0).rev().find(is_run);
         // Likewise it changes a view only once that is committed. A founder that took its group for
         // a failed attempt would let another generation overwrite its log.
-        let mut entries = self
-            .replica
-            .log()
-            .between(self.replica.log().start(), self.replica.log().last().index)
-            .into_iter();
+        let log = self.replica.log();
+        let mut entries = log.between(log.start(), log.last().index);
         let is_founded = entries.any(|it| matches!(&it.kind, Kind::View(view) if !view.founds));
         Index(last_run.unwrap_or(0).saturating_sub(UNCOMMITTED_MAX as u64).max(is_founded.into()))
     }
