@@ -4,6 +4,7 @@ use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::net::SocketAddr;
 
+use crate::budget::take_one;
 use crate::id::StreamId;
 
 /// The lowest threshold for multicasting a repair to the region, as the number of requests for one
@@ -14,7 +15,7 @@ use crate::id::StreamId;
 /// coincide.
 pub(in crate::multicast) const MULTICAST_REQUESTS_MIN: u32 = 3;
 /// Maximum number of start position requests that a sender answers per round.
-const POSITIONS_PER_ROUND: u16 = 1024;
+const POSITIONS_PER_ROUND: u32 = 1024;
 
 /// This round's remaining byte budgets for sending and requesting repairs, and the packets already
 /// served.
@@ -25,7 +26,7 @@ pub(in crate::multicast) struct Ledger {
     /// initial amount.
     solicit_bytes: usize,
     solicit_budget: usize,
-    positions_left: u16,
+    positions_left: u32,
     served: BTreeSet<(SocketAddr, StreamId, u64)>,
     /// How many members asked for a packet in this round.
     requests: BTreeMap<(StreamId, u64), Requests>,
@@ -75,11 +76,9 @@ impl Ledger {
             self.contention.take().filter(|it| it.has_refused).map(|_| Box::default());
     }
 
-    /// Returns whether this round's budget has room to tell a subscriber where a stream starts.
+    /// Returns whether this round's budget has room for a response with a stream's start.
     pub(in crate::multicast) const fn book_position(&mut self) -> bool {
-        let Some(left) = self.positions_left.checked_sub(1) else { return false };
-        self.positions_left = left;
-        true
+        take_one(&mut self.positions_left)
     }
 
     /// Returns the bytes of missing packets that may still be requested in this round.

@@ -7,8 +7,7 @@ use crate::packet::held::HeldRun;
 
 #[derive(Debug, Default)]
 pub(in crate::multicast) struct Buffered {
-    packets: usize,
-    bytes: usize,
+    sum: Released,
     /// The last round in which each kind of eviction found nothing more to free.
     exhausted_rounds: [u32; 2],
 }
@@ -22,21 +21,20 @@ pub(super) enum Victim {
 
 impl Buffered {
     pub(in crate::multicast) const fn packets(&self) -> usize {
-        self.packets
+        self.sum.packets
     }
 
     pub(in crate::multicast) const fn bytes(&self) -> usize {
-        self.bytes
+        self.sum.bytes
     }
 
     pub(in crate::multicast) fn add(&mut self, run: &HeldRun) {
-        self.packets += run.packets();
-        self.bytes += run.bytes();
+        self.sum.add(run);
     }
 
     pub(in crate::multicast) const fn remove(&mut self, released: Released) {
-        self.packets -= released.packets;
-        self.bytes -= released.bytes;
+        self.sum.packets -= released.packets;
+        self.sum.bytes -= released.bytes;
     }
 
     /// Whether such an eviction has failed in this round. Each takes a scan of the streams, so it
