@@ -36,9 +36,15 @@ fn members_holding_both_group_keys_decrypt_datagrams_of_either_key_epoch() {
     for (ours, theirs) in [(0, 0), (0, 1), (1, 0)] {
         let (mut a, _, mut a_crypto) = member(1, ours);
         let (mut b, b_boot, mut b_crypto) = member(2, theirs);
-        let said = (ZonePath::root(), None);
         let address = "127.0.0.1:7710".parse().expect("a valid address");
-        let record = MemberRecord::sign(&b_boot, Incarnation(1), address, said, &mut b_crypto);
+        let record = MemberRecord::sign(
+            &b_boot,
+            Incarnation(1),
+            address,
+            ZonePath::root(),
+            None,
+            &mut b_crypto,
+        );
         let record = Arc::new(record);
         let mut open = |long| -> Opened {
             let mut datagram = sealed(&mut b, &mut b_crypto, long);

@@ -66,14 +66,20 @@ fn stream() -> StreamId {
 fn record() -> MemberRecord {
     let address = "127.0.0.1:7710".parse().unwrap();
     let region = ZonePath::parse("/usa/ithaca").unwrap();
-    MemberRecord::sign(&boot(), INCARNATION, address, (region, None), &mut member(1))
+    MemberRecord::sign(&boot(), INCARNATION, address, region, None, &mut member(1))
 }
 
 /// Returns a variant of the sample member record that also carries a certificate hash.
 fn certified_record() -> MemberRecord {
     let record = record();
-    let said = (record.region.clone(), Some(Hash([6; 16])));
-    MemberRecord::sign(&boot(), INCARNATION, record.address, said, &mut member(1))
+    MemberRecord::sign(
+        &boot(),
+        INCARNATION,
+        record.address,
+        record.region,
+        Some(Hash([6; 16])),
+        &mut member(1),
+    )
 }
 
 fn proven() -> Proven {
@@ -83,7 +89,7 @@ fn proven() -> Proven {
 fn digest() -> Digest {
     let packet = packets().remove(1);
     let leaf = PacketRef::parse(&packet).unwrap().leaf;
-    let sample = Some(Sample::of(1, leaf, (boot().sender, 5), &mut member(1)));
+    let sample = Some(Sample::of(1, leaf, boot().sender, 5, &mut member(1)));
     let (high, low, missing, quiet) = (14, 0, vec![12..13, 5..9], 30);
     let share = Share { rating: Rating::new(0.2).unwrap(), ceiling: Load(60) };
     let entry = Entry { stream: stream(), high, low, missing, sample, share, quiet };
@@ -542,10 +548,9 @@ fn the_failure_detectors_wire_test_vectors_parse_and_their_failure_report_verifi
     the_frame("frame-accusations", |frame| {
         let Frame::Accusations(read) = frame else { panic!("no accusations") };
         assert_eq!(read, verdict());
-        let accused = (&read.zone, read.subject, read.incarnation);
         let mut crypto = member(2);
-        assert!(is_genuine(&read.accusations[0], accused, &key, &mut crypto));
-        let other = (&read.zone, read.subject, Incarnation(5));
+        assert!(is_genuine(&read.accusations[0], &read, &key, &mut crypto));
+        let other = &Verdict { incarnation: Incarnation(5), ..verdict() };
         assert!(!is_genuine(&read.accusations[0], other, &key, &mut crypto), "another incarnation");
     });
 }

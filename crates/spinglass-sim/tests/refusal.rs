@@ -123,8 +123,8 @@ fn sealed_forgery(number: u32, crypto: &mut RealCrypto) -> Vec<u8> {
     let boot = Boot { sender, salt: Salt([3; 16]), generation: 0 };
     let mut link = Link::new(Epoch(0), boot, crypto).expect("the group's key is there");
     let (mut bytes, mut record) = (Vec::new(), Vec::new());
-    let said = (ZonePath::root(), None);
-    let signed = MemberRecord::sign(&boot, Incarnation(1), address(8), said, crypto);
+    let signed =
+        MemberRecord::sign(&boot, Incarnation(1), address(8), ZonePath::root(), None, crypto);
     signed.encode(&mut record);
     // Another public key, with a signature that is not its own.
     record.splice(..32, public_key.0);

@@ -219,7 +219,8 @@ impl Node {
         &mut self,
         now: Instant,
         from: Tag,
-        (id, to): (u32, Tag),
+        id: u32,
+        to: Tag,
         packet: &Packet<'_>,
     ) {
         let Some(stream) = self.history.streams.get_mut(&packet.stream) else { return };

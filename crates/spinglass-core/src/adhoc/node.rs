@@ -272,7 +272,7 @@ impl Node {
                     stream.is_followed && stream.lacks(&(packet.sequence..packet.sequence + 1));
                 if is_wanted || to == self.seal.boot.tag() {
                     self.verify(&packet)?;
-                    self.on_answer(now, from, (id, to), &packet);
+                    self.on_answer(now, from, id, to, &packet);
                 }
             }
             Frame::Hello(distance, in_range) => self.neighbours.on_hello(from, distance, in_range),

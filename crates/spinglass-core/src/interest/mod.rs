@@ -140,16 +140,16 @@ impl Interest {
         }
         let head = |kind| {
             let mut bytes = alloc::vec![kind, ceiling.0, patterns.len() as u8];
-            for entry in &patterns {
-                put_entry(entry, &mut bytes);
+            for (tag, fraction) in &patterns {
+                put_entry(tag, fraction, &mut bytes);
             }
             bytes
         };
         let fits = |bytes: &Vec<u8>| Value::bytes(bytes).encoded_bytes() <= capacity.min(BYTES_MAX);
         if let Topics::Some(topics) = &topics {
             let mut bytes = head(LIST);
-            for entry in topics {
-                put_entry(entry, &mut bytes);
+            for (tag, fraction) in topics {
+                put_entry(tag, fraction, &mut bytes);
             }
             if fits(&bytes) {
                 return Some(Value::bytes(&bytes));
@@ -217,7 +217,7 @@ fn add(fractions: &mut BTreeMap<Tag, Rating>, tag: Tag, fraction: Rating) {
     }
 }
 
-fn put_entry((tag, fraction): (&Tag, &Rating), buffer: &mut Vec<u8>) {
+fn put_entry(tag: &Tag, fraction: &Rating, buffer: &mut Vec<u8>) {
     buffer.put(tag);
     put_fraction(*fraction, buffer);
 }

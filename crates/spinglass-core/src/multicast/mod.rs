@@ -361,7 +361,7 @@ impl Multicast {
             {
                 lost += stream.window.give_up_before(ago(cx.now, age));
             }
-            let discovered = stream.discover_until_round.is_some_and(|until| round >= until);
+            let discovered = stream.start.has_discovered(round);
             let is_delayed = core::mem::replace(&mut stream.credit, BACKLOG_BYTES) == 0;
             // It may be waiting for a stream of its sender's last incarnation.
             let is_waiting = stream.window.held(stream.window.next()).is_some();
@@ -376,7 +376,7 @@ impl Multicast {
             let own_from = match id.sender == own {
                 true => own_from,
                 // Another replay then needs no other member.
-                false if stream.is_replayed => stream.kept_from(round),
+                false if stream.start.is_replayed() => stream.kept_from(round),
                 false => u64::MAX,
             };
             let excess_bytes = self.buffered.bytes().saturating_sub(spare_bytes);

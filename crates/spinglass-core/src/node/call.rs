@@ -175,7 +175,7 @@ calls! {
             ZonePath::parse(&zone).map(|zone| node.remove_lost_zone(now, &zone))
         },
         19 SendTagged { address: SocketAddr, payload: Cow<'a, [u8]> }
-            => |node, now| node.send_as(now, (address, Traffic::Requests), &payload),
+            => |node, now| node.send_as(now,address, Traffic::Requests, &payload),
         20 RestoreHistory { has_earlier: bool }
             => |node, now| node.multicast.restore_history(has_earlier, now.monotonic),
         21 OfferHistory { subscriber: MemberId, age: Duration }

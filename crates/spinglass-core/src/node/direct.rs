@@ -75,7 +75,7 @@ impl Node {
     /// grows with received datagrams and timeouts.
     #[must_use]
     pub fn direct_room(&self, now: Now, address: SocketAddr, in_flight: usize) -> usize {
-        self.room((address, Traffic::Requests), in_flight, now.monotonic)
+        self.room(address, Traffic::Requests, in_flight, now.monotonic)
     }
 
     /// Bytes of unsigned datagrams that the path to an address accepts now.
@@ -87,12 +87,12 @@ impl Node {
         is_urgent: bool,
         in_flight: usize,
     ) -> usize {
-        self.room((address, Traffic::unsigned(is_urgent)), in_flight, now.monotonic)
+        self.room(address, Traffic::unsigned(is_urgent), in_flight, now.monotonic)
     }
 
-    fn room(&self, to: (SocketAddr, Traffic), in_flight: usize, now: Instant) -> usize {
+    fn room(&self, to: SocketAddr, traffic: Traffic, in_flight: usize, now: Instant) -> usize {
         let datagram_bytes = self.config.get().link.datagram_bytes;
-        let room = self.path_table.direct_room(to, datagram_bytes, in_flight as u64, now);
+        let room = self.path_table.direct_room(to, traffic, datagram_bytes, in_flight as u64, now);
         usize::try_from(room).unwrap_or(usize::MAX)
     }
 
@@ -112,7 +112,7 @@ impl Node {
             let signature = node.crypto.sign(&signed(to, payload));
             node.stats.signatures_made += 1;
             let frame = Frame::Direct(SignedDirect { to, signature, payload });
-            node.send_frame((address, Traffic::Requests), &frame, now.monotonic);
+            node.send_frame(address, Traffic::Requests, &frame, now.monotonic);
         });
     }
 
@@ -127,23 +127,18 @@ impl Node {
         is_urgent: bool,
         payload: &[u8],
     ) {
-        self.send_as(now, (to, Traffic::unsigned(is_urgent)), payload);
+        self.send_as(now, to, Traffic::unsigned(is_urgent), payload);
     }
 
-    pub(super) fn send_as(&mut self, now: Now, to: (SocketAddr, Traffic), payload: &[u8]) {
+    pub(super) fn send_as(&mut self, now: Now, to: SocketAddr, traffic: Traffic, payload: &[u8]) {
         self.input(now, |node| {
             if payload.len() <= node.unsigned_bytes_max() {
-                node.send_frame(to, &Frame::Unsigned(payload), now.monotonic);
+                node.send_frame(to, traffic, &Frame::Unsigned(payload), now.monotonic);
             }
         });
     }
 
-    fn send_frame(
-        &mut self,
-        (to, traffic): (SocketAddr, Traffic),
-        frame: &Frame<'_>,
-        now: Instant,
-    ) {
+    fn send_frame(&mut self, to: SocketAddr, traffic: Traffic, frame: &Frame<'_>, now: Instant) {
         let mut bytes = Vec::new();
         frame.encode(&mut bytes);
         windows!(self).grant_window(to, now);
@@ -170,7 +165,7 @@ impl Node {
             || has_room && windows.wants_request(to, now);
         // Written at once: the request covers what was counted before it, and no more. A flooded
         // member names its port beside the request alone.
-        let limit = if self.reply_port.is_some() { 0 } else { self.introduced_bytes_max() };
+        let limit = if self.reply_ports.has_own() { 0 } else { self.introduced_bytes_max() };
         let request = needs_request.then(|| self.attach_ack_request(to, limit, now, &mut frame));
         self.outbox.add(Route::to(to), Content::Frames { bytes: frame, asks: false });
         if let Some(request) = request.flatten() {

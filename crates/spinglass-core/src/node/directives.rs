@@ -267,7 +267,7 @@ impl Node {
             self.note_directives_changed();
             match (Directive::of(row.attributes()), row.is_removed()) {
                 (Some(Directive::Rekey { epoch, hash }), false) => {
-                    self.heed_rekey((epoch, hash), from);
+                    self.heed_rekey(epoch, hash, from);
                 }
                 (Some(Directive::Revoke(Body::Here(list))), false) => {
                     self.on_list(row.name(), list, now);
@@ -294,10 +294,10 @@ impl Node {
         }
     }
 
-    fn heed_rekey(&mut self, directive: (u32, Hash), from: Option<MemberId>) {
+    fn heed_rekey(&mut self, number: u32, hash: Hash, from: Option<MemberId>) {
         let agents = self.table.agents_in_all();
         let Some(directives) = &mut self.directives else { return };
-        if directives.epochs.on_directive(directive, agents, &mut self.link, &mut *self.crypto) {
+        if directives.epochs.on_directive(number, hash, agents, &mut self.link, &mut *self.crypto) {
             let to = from.and_then(|from| self.members.address_of(from));
             let to = to.or_else(|| self.choose_partner());
             if let Some(to) = to {
@@ -521,7 +521,7 @@ impl Node {
         if nanos == 0 {
             return None;
         }
-        let spread = self.object_rng.below(nanos / ROTATION_SPREAD + 1);
+        let spread = self.rng.below(nanos / ROTATION_SPREAD + 1);
         Some(now + every + Duration::from_nanos(spread))
     }
 

@@ -72,7 +72,7 @@ impl Node {
         }
         let to = match behind {
             // Without a `KeyProof`, only a rotator's key counts.
-            Some(behind) if self.object_rng.index(2) == 0 => self.choose_rotator().or(Some(behind)),
+            Some(behind) if self.rng.index(2) == 0 => self.choose_rotator().or(Some(behind)),
             Some(behind) => Some(behind),
             None if directives.handshake.is_locked_out() => self.choose_acquaintance(),
             None if directives.handshake.is_probe_due() => self.choose_absent_seed(),
@@ -99,7 +99,7 @@ impl Node {
         let mut known = self.table.seeds();
         known.extend(self.table.acquaintances());
         known.retain(|address| *address != own);
-        known.get(self.object_rng.index(known.len().max(1))).copied()
+        known.get(self.rng.index(known.len().max(1))).copied()
     }
 
     /// Picks a seed that the table lacks. Members that have missed a rotation together can decrypt
@@ -110,7 +110,7 @@ impl Node {
         }
         let (present, mut seeds) = (self.table.acquaintances(), self.table.seeds());
         seeds.retain(|seed| *seed != self.own.address && !present.contains(seed));
-        seeds.get(self.object_rng.index(seeds.len().max(1))).copied()
+        seeds.get(self.rng.index(seeds.len().max(1))).copied()
     }
 
     /// The address of a random known member that is allowed to rotate the group key.
@@ -118,7 +118,7 @@ impl Node {
         let rotators = self.trust.as_ref()?.rotators();
         let addresses = rotators.filter_map(|id| self.members.address_of(id));
         let known: Vec<_> = addresses.filter(|to| *to != self.own.address).collect();
-        known.get(self.object_rng.index(known.len().max(1))).copied()
+        known.get(self.rng.index(known.len().max(1))).copied()
     }
 
     /// Builds a join request for the group key, with its nonce, cookie, ephemeral key and signature

@@ -30,7 +30,7 @@ use crate::id::{Incarnation, MemberId};
 use crate::members::UnverifiedRecord;
 use crate::multicast::Cx;
 use crate::table::{Kind, TableCx, UnverifiedRow};
-use crate::time::Now;
+use crate::time::{Instant, Now};
 use crate::wire::outbox::Content;
 
 /// For this long after the start, a report of a higher incarnation is attributed to this host's
@@ -49,27 +49,39 @@ const UNANSWERED_MAX: u16 = 6;
 /// running but unreachable from here, and then takes over in turn.
 const DOUBLINGS_MAX: u8 = 8;
 
-/// The probes by which a displaced member finds out whether the host that displaced it still runs.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct TwinProbes {
+/// A member's knowledge of its own later incarnations, and of another host with its key.
+#[derive(Debug)]
+pub(super) struct Incarnations {
+    started: Instant,
+    later: Later,
+    twin: Option<Box<Twin>>,
+    /// The probes by which a displaced member finds out whether its twin still runs.
     unanswered: u16,
     doublings: u8,
     is_answer_due: bool,
 }
 
+/// A member's reaction to its twin in one round.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TwinAction {
+    /// Sends its own record, as a probe or an answer.
+    SendRecord(SocketAddr),
+    /// Moves past this incarnation, whose host is silent.
+    TakeOver(Incarnation),
+}
+
 /// Another running host that has this member's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Twin {
+struct Twin {
     address: SocketAddr,
     round: u32,
 }
 
 /// Whether peers know a higher incarnation number of this member than the one it started with, and
 /// why.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum Later {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Later {
     /// Others know of no later incarnation.
-    #[default]
     Unknown,
     /// There was a later incarnation, and this member has moved to one beyond it.
     Outlived,
@@ -77,25 +89,89 @@ pub(super) enum Later {
     Elsewhere(Incarnation),
 }
 
-impl Node {
-    /// The incarnation of another host that uses this member's key, if others accept that one and
-    /// not this one.
-    #[must_use]
-    pub const fn duplicate_incarnation(&self) -> Option<Incarnation> {
+impl Incarnations {
+    pub(super) const fn new(started: Instant) -> Self {
+        Self {
+            started,
+            later: Later::Unknown,
+            twin: None,
+            unanswered: 0,
+            doublings: 0,
+            is_answer_due: false,
+        }
+    }
+
+    const fn displaced_by(&self) -> Option<Incarnation> {
         match self.later {
             Later::Elsewhere(incarnation) => Some(incarnation),
             Later::Unknown | Later::Outlived => None,
         }
     }
 
+    fn twin(&self, round: u32) -> Option<SocketAddr> {
+        let twin = self.twin.as_deref()?;
+        let is_recent = round.saturating_sub(twin.round) < TWIN_ROUNDS;
+        (is_recent || self.displaced_by().is_some()).then_some(twin.address)
+    }
+
+    /// Notes signed evidence of a higher incarnation. Returns whether that was this host's previous
+    /// run, which the member now moves past. `was_answered` tells whether any peer has accepted it.
+    fn on_later(&mut self, incarnation: Incarnation, was_answered: bool, now: Instant) -> bool {
+        let is_former = now.since(self.started) < YOUNG || !was_answered;
+        if self.later == Later::Unknown && is_former {
+            self.later = Later::Outlived;
+            return true;
+        }
+        let known = self.displaced_by().unwrap_or(incarnation);
+        self.later = Later::Elsewhere(known.max(incarnation));
+        false
+    }
+
+    /// Notes the record of another host with this member's key. `is_direct`: that host sent it.
+    fn on_twin_record(&mut self, address: SocketAddr, is_direct: bool, round: u32) {
+        if is_direct || self.displaced_by().is_some() {
+            self.twin = Some(Box::new(Twin { address, round }));
+        }
+        if is_direct {
+            self.unanswered = 0;
+            self.is_answer_due = true;
+        }
+    }
+
+    /// A probe and its answer are the same message, so an immediate answer would echo for ever.
+    fn on_round(&mut self, round: u32) -> Option<TwinAction> {
+        if !round.is_multiple_of(PROBE_ROUNDS) {
+            return None;
+        }
+        let is_answer_due = core::mem::take(&mut self.is_answer_due);
+        match self.displaced_by() {
+            Some(incarnation) if self.unanswered >= UNANSWERED_MAX << self.doublings => {
+                self.unanswered = 0;
+                self.doublings = DOUBLINGS_MAX.min(self.doublings + 1);
+                self.later = Later::Outlived;
+                return Some(TwinAction::TakeOver(incarnation));
+            }
+            Some(_) => self.unanswered += 1,
+            None if is_answer_due => (),
+            None => return None,
+        }
+        self.twin.as_deref().map(|twin| TwinAction::SendRecord(twin.address))
+    }
+}
+
+impl Node {
+    /// The incarnation of another host that uses this member's key, if others accept that one and
+    /// not this one.
+    #[must_use]
+    pub const fn duplicate_incarnation(&self) -> Option<Incarnation> {
+        self.incarnations.displaced_by()
+    }
+
     /// The address of another host that uses this member's key, if it has displaced this one or
     /// was detected in the last two minutes.
     #[must_use]
     pub fn twin(&self) -> Option<SocketAddr> {
-        let rounds = |twin: &Twin| self.multicast.round().saturating_sub(twin.round);
-        let is_displaced = self.duplicate_incarnation().is_some();
-        let twin = self.twin.as_deref().filter(|twin| is_displaced || rounds(twin) < TWIN_ROUNDS);
-        twin.map(|twin| twin.address)
+        self.incarnations.twin(self.multicast.round())
     }
 
     /// Sends the record of a member's later incarnation to a host that still uses an earlier one.
@@ -133,37 +209,22 @@ impl Node {
         if is_later {
             self.on_later_incarnation(incarnation, now);
         }
-        let address = record.address;
-        if speaks || self.duplicate_incarnation().is_some() {
-            self.twin = Some(Box::new(Twin { address, round: self.multicast.round() }));
-        }
-        if speaks {
-            (self.twin_probes.unanswered, self.twin_probes.is_answer_due) = (0, true);
-        }
+        self.incarnations.on_twin_record(record.address, speaks, self.multicast.round());
         Ok(())
     }
 
     /// Probes or answers another host with this member's key, and takes over from a silent one.
-    ///
-    /// A probe and its answer are the same message, so an immediate answer would echo for ever.
     pub(super) fn on_twin_round(&mut self, now: Now) {
-        if self.has_left || !self.multicast.round().is_multiple_of(PROBE_ROUNDS) {
+        if self.has_left {
             return;
         }
-        let (displaced_by, probes) = (self.duplicate_incarnation(), &mut self.twin_probes);
-        let is_due = core::mem::take(&mut probes.is_answer_due) || displaced_by.is_some();
-        if let Some(incarnation) = displaced_by {
-            if probes.unanswered >= UNANSWERED_MAX << probes.doublings {
-                (probes.unanswered, probes.doublings) =
-                    (0, DOUBLINGS_MAX.min(probes.doublings + 1));
-                return self.move_past(incarnation, now);
+        match self.incarnations.on_round(self.multicast.round()) {
+            Some(TwinAction::TakeOver(incarnation)) => self.move_past(incarnation, now),
+            Some(TwinAction::SendRecord(to)) if to != self.own.address => {
+                let record = Arc::clone(&self.own);
+                self.outbox.post(None).later(to, Content::LaterIncarnation(record));
             }
-            probes.unanswered += 1;
-        }
-        let twin = self.twin.as_deref().filter(|twin| is_due && twin.address != self.own.address);
-        if let Some(twin) = twin {
-            let record = Arc::clone(&self.own);
-            self.outbox.post(None).later(twin.address, Content::LaterIncarnation(record));
+            Some(TwinAction::SendRecord(_)) | None => (),
         }
     }
 
@@ -184,25 +245,53 @@ impl Node {
     /// Reacts to signed evidence of a higher incarnation of this member: moves past it once after a
     /// start, and otherwise concludes that another host uses the key.
     pub(super) fn on_later_incarnation(&mut self, incarnation: Incarnation, now: Now) {
-        let is_young = now.monotonic.since(self.made.monotonic) < YOUNG;
-        let is_former = is_young || !self.members.was_answered();
-        if self.later != Later::Unknown || !is_former {
-            let known = self.duplicate_incarnation().unwrap_or(incarnation);
-            self.later = Later::Elsewhere(known.max(incarnation));
-            return;
+        if self.incarnations.on_later(incarnation, self.members.was_answered(), now.monotonic) {
+            self.move_past(incarnation, now);
         }
-        self.move_past(incarnation, now);
     }
 
     /// Switches this member to the incarnation after `other`, renewing its encryption key, record,
     /// streams and table row.
     fn move_past(&mut self, other: Incarnation, now: Now) {
         let incarnation = Incarnation(other.0.saturating_add(1));
-        self.later = Later::Outlived;
         self.identity.incarnation = incarnation;
         self.link.renew(&mut *self.crypto);
         self.renew_record();
         self.multicast.begin_incarnation(incarnation, now, &mut cx!(self, now.monotonic));
         self.table.live_on(incarnation);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const TWIN: SocketAddr =
+        SocketAddr::new(core::net::IpAddr::V4(core::net::Ipv4Addr::LOCALHOST), 1);
+
+    /// The rounds of probing until the member takes over.
+    fn probes_until_takeover(incarnations: &mut Incarnations) -> usize {
+        let probe = Some(TwinAction::SendRecord(TWIN));
+        (0..100).take_while(|_| incarnations.on_round(PROBE_ROUNDS) == probe).count()
+    }
+
+    #[test]
+    fn a_member_moves_past_a_later_incarnation_only_once_after_its_start() {
+        let mut incarnations = Incarnations::new(Instant::START);
+        assert!(incarnations.on_later(Incarnation(5), true, Instant::START));
+        assert!(!incarnations.on_later(Incarnation(9), true, Instant::START));
+        assert!(!incarnations.on_later(Incarnation(7), true, Instant::START));
+        assert_eq!(incarnations.displaced_by(), Some(Incarnation(9)));
+    }
+
+    #[test]
+    fn each_takeover_from_a_silent_twin_doubles_the_wait_for_the_next() {
+        let mut incarnations = Incarnations::new(Instant::START);
+        for probes in [6, 12, 24] {
+            assert!(!incarnations.on_later(Incarnation(5), true, Instant::START + YOUNG));
+            incarnations.on_twin_record(TWIN, false, 0);
+            assert_eq!(probes_until_takeover(&mut incarnations), probes);
+            assert_eq!(incarnations.displaced_by(), None);
+        }
     }
 }

@@ -148,8 +148,15 @@ impl Node {
     /// Signs this member's record anew, with the given certificate hash.
     pub(super) fn sign_record(&mut self, certificate: Option<Hash>) {
         let Identity { incarnation, address, region, .. } = &self.identity;
-        let (boot, said) = (self.link.boot(), (region.clone(), certificate));
-        let own = MemberRecord::sign(&boot, *incarnation, *address, said, &mut *self.crypto);
+        let boot = self.link.boot();
+        let own = MemberRecord::sign(
+            &boot,
+            *incarnation,
+            *address,
+            region.clone(),
+            certificate,
+            &mut *self.crypto,
+        );
         self.stats.signatures_made += 1;
         self.own = Arc::new(own);
         self.members.renew_own(&self.own);

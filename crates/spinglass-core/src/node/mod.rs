@@ -10,7 +10,7 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
-use core::num::{NonZeroU16, NonZeroU32};
+use core::num::NonZeroU32;
 
 use smallvec::SmallVec;
 
@@ -49,6 +49,7 @@ use crate::wire::origin::{Origin, Peer};
 use crate::wire::outbox::Outbox;
 use crate::wire::{Reader, frame};
 use directives::Directives;
+use rounds::Rounds;
 
 /// Builds the multicast context by borrowing the node's fields individually. `$asker` is the member
 /// whose frame is being handled, if it may get an answer.
@@ -118,6 +119,7 @@ mod query;
 pub mod record;
 mod reply;
 mod revocations;
+mod rounds;
 pub(crate) mod saved;
 pub(crate) mod saved_functions;
 mod sealer;
@@ -177,7 +179,8 @@ pub struct Node {
     discovery: Discovery,
     queries: Queries,
     objects: Objects,
-    object_rng: Prng,
+    /// For the node's own choices: of objects' holders, of givers of keys, and of rotations' times.
+    rng: Prng,
     /// Members' certificates and the access rules; present only in certified mode.
     trust: Option<Box<Trust>>,
     /// The state of fleet-wide commands and key rotation; present only in certified mode.
@@ -190,27 +193,18 @@ pub struct Node {
     /// Leaf hashes of a batch; kept between batches only to reuse the memory.
     hashes: Vec<Hash>,
     stats: Stats,
-    /// The start time of the first multicast gossip round, from which all later rounds are
-    /// scheduled.
-    first_round: Instant,
-    /// The start time of the membership table's first gossip round.
-    first_table_round: Instant,
+    rounds: Rounds,
+    table_rounds: Rounds,
     who_is_left: u32,
     paths: Paths,
     path_table: PathTable,
     direct: Option<Box<direct::Received>>,
     /// Tracks which paths carry jumbo datagrams; present only if the host allows them.
     jumbo: Option<Box<JumboPaths>>,
-    /// The alternative port at which this member receives replies; `None` for its usual address.
-    reply_port: Option<NonZeroU16>,
     reply_ports: reply::ReplyPorts,
     forgery_limiter: forgery_limiter::ForgeryLimiter,
     clock: Clock,
-    /// Whether peers have reported a higher incarnation of this member, and how that was resolved.
-    later: incarnations::Later,
-    /// Another host with this member's key, if one was detected.
-    twin: Option<Box<incarnations::Twin>>,
-    twin_probes: incarnations::TwinProbes,
+    incarnations: incarnations::Incarnations,
     outdated: outdated::Outdated,
     /// The per-stream rate ceiling last published in this member's table row; `None` if its
     /// subscriptions have changed since.
@@ -241,8 +235,15 @@ impl Node {
         let trust = trust::new_trust(settings, &mut identity, sender, now, &mut *crypto)?;
         let (trust, certificate) = trust.unzip();
         let Identity { incarnation, address, ref region, .. } = identity;
-        let said = (region.clone(), certificate);
-        let own = MemberRecord::sign(&boot, incarnation, address, said, &mut *crypto).into();
+        let own = MemberRecord::sign(
+            &boot,
+            incarnation,
+            address,
+            region.clone(),
+            certificate,
+            &mut *crypto,
+        )
+        .into();
         let rng = Prng::new(seed);
         let mut members = Members::new(&settings.members, &own, rng.fork("members"));
         let mut multicast = Multicast::new(
@@ -282,7 +283,7 @@ impl Node {
             discovery,
             queries,
             objects: Objects::new(settings.objects.clone()),
-            object_rng: rng.fork("objects"),
+            rng: rng.fork("objects"),
             crypto,
             trust: trust.map(Box::new),
             directives,
@@ -293,20 +294,17 @@ impl Node {
             tracer: Tracer::default(),
             hashes: Vec::new(),
             stats: Stats { signatures_made: 1, ..Stats::default() },
-            first_round,
-            first_table_round,
+            rounds: Rounds::new(first_round),
+            table_rounds: Rounds::new(first_table_round),
             who_is_left: WHO_IS_PER_ROUND,
             paths: Paths::new(rng.fork("paths")),
             path_table: PathTable::default(),
             direct: None,
             jumbo: None,
-            reply_port: None,
             reply_ports: reply::ReplyPorts::default(),
             forgery_limiter: forgery_limiter::ForgeryLimiter::new(rng.fork("doubts")),
             clock: Clock::default(),
-            later: incarnations::Later::default(),
-            twin: None,
-            twin_probes: incarnations::TwinProbes::default(),
+            incarnations: incarnations::Incarnations::new(now.monotonic),
             outdated: outdated::Outdated::default(),
             published_ceiling: None,
             has_left: false,
@@ -369,11 +367,11 @@ impl Node {
                 && let Some(data) = frame::sole_data(bytes)
             {
                 if checked == Some(member) {
-                    self.on_data(data, (member, *from), &mut candidates, now);
+                    self.on_data(data, member, *from, &mut candidates, now);
                     continue;
                 }
                 self.check_sealer(member, now).map(|()| {
-                    self.on_data(data, (member, *from), &mut candidates, now);
+                    self.on_data(data, member, *from, &mut candidates, now);
                     self.note_received(member);
                     self.note_source(member, *from, open.frames.end + TAG_BYTES);
                     Some(member)
@@ -595,7 +593,7 @@ impl Node {
         now: Now,
     ) -> Result<(), Reject> {
         let Origin { member: from, source, epoch, .. } = *origin;
-        let mut on_data = |data| self.on_data(data, (from, source), candidates, now);
+        let mut on_data = |data| self.on_data(data, from, source, candidates, now);
         let spread = |packet, role| Data::Packet(packet, PacketKind::Spread, role);
         match frame {
             Frame::Spread(packet) => on_data(spread(packet, Role::Forwarder)),
@@ -728,12 +726,9 @@ impl Node {
 
     fn on_round(&mut self, now: Instant) {
         let interval = self.config.get().multicast.round;
-        let passed = now.since(self.first_round).as_nanos() / interval.as_nanos().max(1);
-        // Rounds follow the clock: a member that slept skips some, and does not catch up. Round 1
-        // is the time before `first_round`.
-        let next = u32::try_from(passed).unwrap_or(u32::MAX).saturating_add(1);
-        let round = next.saturating_add(1);
-        self.timers.set(Timer::Round, self.first_round + interval * next);
+        // Round 1 is the time before the first one begins.
+        let round = self.rounds.begun(interval, now).saturating_add(1);
+        self.timers.set(Timer::Round, self.rounds.next(interval, now));
         self.stats.rounds += 1;
         self.who_is_left = WHO_IS_PER_ROUND;
         self.paths.on_round();
@@ -757,7 +752,7 @@ impl Node {
         if !self.table.may_be_quiet() || self.detector.has_suspects() {
             self.multicast.alert();
         }
-        self.multicast.on_round(round, self.reply_port.is_some(), &mut cx!(self, now));
+        self.multicast.on_round(round, self.reply_ports.has_own(), &mut cx!(self, now));
         self.multicast.shape_trees(self.table.may_be_quiet(), &mut cx!(self, now));
         if self.path_table.has_long_queue() {
             self.multicast.on_long_queue();

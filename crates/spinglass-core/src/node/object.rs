@@ -33,7 +33,7 @@ macro_rules! object_cx {
             now: $now,
             is_overloaded: !$node.has_spare_capacity($now),
             table: &$node.table,
-            rng: &mut $node.object_rng,
+            rng: &mut $node.rng,
             crypto: &mut *$node.crypto,
             outbox: $node.outbox.post(None),
             stats: &mut $node.stats,

@@ -25,7 +25,8 @@ impl Node {
     pub(super) fn on_data<'a>(
         &mut self,
         data: Data<'a>,
-        (from, source): (MemberId, SocketAddr),
+        from: MemberId,
+        source: SocketAddr,
         candidates: &mut SmallVec<Candidate<'a>, FEW>,
         now: Now,
     ) {

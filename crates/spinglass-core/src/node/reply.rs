@@ -44,13 +44,19 @@ const PORTS_MAX: usize = 256;
 /// recently active streams.
 const SENDERS_MAX: usize = 16;
 
-/// Reply ports of other members, by the address that they signed.
 #[derive(Debug, Default)]
 pub(super) struct ReplyPorts {
+    /// The port at which this member receives replies; `None` for its usual address.
+    own: Option<NonZeroU16>,
+    /// Those of other members, by the address that they signed.
     announced: BTreeMap<SocketAddr, (ReplyPort, Instant)>,
 }
 
 impl ReplyPorts {
+    pub(super) const fn has_own(&self) -> bool {
+        self.own.is_some()
+    }
+
     fn insert(&mut self, address: SocketAddr, port: ReplyPort, now: Instant) {
         if self.announced.len() >= PORTS_MAX && !self.announced.contains_key(&address) {
             let oldest = self.announced.iter().min_by_key(|(_, (_, announced))| *announced);
@@ -79,7 +85,7 @@ impl Node {
     /// as long again.
     pub(crate) fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
         self.input(now, |node| {
-            node.reply_port = port;
+            node.reply_ports.own = port;
             if port.is_some() && !node.has_left {
                 node.announce_reply_port(now);
             }
@@ -105,7 +111,7 @@ impl Node {
     /// Appends a frame with this member's reply port, if it has one and the message expects an
     /// answer.
     pub(super) fn write_reply_port(&self, route: Route, question: &Content, buffer: &mut Vec<u8>) {
-        let port = self.reply_port.filter(|_| question.asks());
+        let port = self.reply_ports.own.filter(|_| question.asks());
         if let (Some(port), Some(to)) = (port, route.to) {
             let has_met = self.members.has_met(to);
             Frame::ReplyPort(ReplyPort { port, has_met }).encode(buffer);

@@ -119,7 +119,7 @@ impl Node {
         let Some(lists) = self.directives.as_mut().map(|it| &mut it.lists) else { return };
         lists.missing_rounds = if is_missing { lists.missing_rounds + 1 } else { 0 };
         let givers = 2_u64.saturating_pow(lists.missing_rounds);
-        if is_missing && self.object_rng.below(self.table.agents_in_all().max(1) as u64) < givers {
+        if is_missing && self.rng.below(self.table.agents_in_all().max(1) as u64) < givers {
             self.restore_lists(now);
         }
     }

@@ -160,10 +160,8 @@ impl Node {
 
     pub(super) fn on_table_round(&mut self, at: Now) {
         let (now, wall_ms) = (at.monotonic, at.wall_ms);
-        let (interval, first) = (self.config.get().table.round, self.first_table_round);
-        let passed = now.since(first).as_nanos() / interval.as_nanos().max(1);
-        let next = u32::try_from(passed).unwrap_or(u32::MAX).saturating_add(1);
-        let next = if now < first { first } else { first + interval * next };
+        let interval = self.config.get().table.round;
+        let next = self.table_rounds.next(interval, now);
         if let Some(it) = self.path_table.windows_mut() {
             it.drop_table_gossip();
         }

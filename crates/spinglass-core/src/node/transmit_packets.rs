@@ -179,7 +179,7 @@ impl Node {
         for (to, role) in paths {
             let packets = queued(&self.multicast, flow.stream, sequences.clone(), now);
             let packets = packets.map(|packet| packet.with_role(*role));
-            windows!(self).enqueue((*to, port), flow, packets, publisher, now);
+            windows!(self).enqueue(*to, port, flow, packets, publisher, now);
         }
     }
 

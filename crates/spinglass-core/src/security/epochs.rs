@@ -187,7 +187,8 @@ impl Epochs {
     /// whether the key must be requested.
     pub(crate) fn on_directive(
         &mut self,
-        (number, hash): (u32, Hash),
+        number: u32,
+        hash: Hash,
         agents: usize,
         link: &mut Link,
         crypto: &mut dyn Crypto,

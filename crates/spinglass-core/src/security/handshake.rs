@@ -190,12 +190,7 @@ impl Handshake {
         Some(Strange::Knock(nonce))
     }
 
-    fn cookie(
-        &self,
-        (from, nonce): (SocketAddr, Nonce),
-        age: u32,
-        crypto: &mut dyn Crypto,
-    ) -> Hash {
+    fn cookie(&self, from: SocketAddr, nonce: Nonce, age: u32, crypto: &mut dyn Crypto) -> Hash {
         let mut input = Vec::with_capacity(56);
         input.put(&self.secret);
         input.put_u32((self.round / COOKIE_ROUNDS).saturating_sub(age));
@@ -212,7 +207,7 @@ impl Handshake {
         crypto: &mut dyn Crypto,
     ) -> Option<Strange> {
         let may = take_one(&mut self.cookies_left);
-        may.then(|| Strange::Cookie(nonce, self.cookie((from, nonce), 0, crypto)))
+        may.then(|| Strange::Cookie(nonce, self.cookie(from, nonce, 0, crypto)))
     }
 
     /// Whether to verify a group key request: its cookie must match the source address, and this
@@ -223,8 +218,7 @@ impl Handshake {
         petition: &Petition,
         crypto: &mut dyn Crypto,
     ) -> bool {
-        let who = (from, petition.nonce);
-        let is_it = |age| self.cookie(who, age, crypto) == petition.cookie;
+        let is_it = |age| self.cookie(from, petition.nonce, age, crypto) == petition.cookie;
         let is_its = [0, 1].into_iter().any(is_it);
         is_its && take_one(&mut self.petitions_left)
     }

@@ -229,14 +229,15 @@ impl PathTable {
     /// has `in_flight` bytes outstanding.
     pub(crate) fn direct_room(
         &self,
-        to: (SocketAddr, Traffic),
+        to: SocketAddr,
+        traffic: Traffic,
         datagram_bytes: usize,
         in_flight: u64,
         now: Instant,
     ) -> u64 {
         match self.windows() {
-            Some(windows) => windows.direct_room(to, in_flight, now),
-            None => Windows::new(datagram_bytes).direct_room(to, in_flight, now),
+            Some(windows) => windows.direct_room(to, traffic, in_flight, now),
+            None => Windows::new(datagram_bytes).direct_room(to, traffic, in_flight, now),
         }
     }
 

@@ -211,8 +211,8 @@ fn urgent_datagrams_are_sent_first_and_each_traffic_class_has_its_own_queue_spac
     let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     let kinds = [Traffic::Unsigned, Traffic::Requests, Traffic::Urgent];
     for traffic in kinds {
-        assert!(windows.direct_room((to, traffic), 0, now) > 0);
-        while windows.direct_room((to, traffic), 0, now) > 0 {
+        assert!(windows.direct_room(to, traffic, 0, now) > 0);
+        while windows.direct_room(to, traffic, 0, now) > 0 {
             windows.enqueue_direct(to, Unicast::Frame(traffic, alloc::vec![0; DATAGRAM]), now);
         }
     }

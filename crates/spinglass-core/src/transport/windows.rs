@@ -212,7 +212,8 @@ impl Windows {
     /// has `in_flight` bytes outstanding.
     pub(super) fn direct_room(
         &self,
-        (to, traffic): (SocketAddr, Traffic),
+        to: SocketAddr,
+        traffic: Traffic,
         in_flight: u64,
         now: Instant,
     ) -> u64 {
@@ -257,7 +258,8 @@ impl Windows {
     /// the queue limits are dropped.
     pub(crate) fn enqueue(
         &mut self,
-        (to, port): (SocketAddr, Option<ReplyPort>),
+        to: SocketAddr,
+        port: Option<ReplyPort>,
         flow: FlowId,
         packets: impl Iterator<Item = Queued>,
         publisher: Publisher,

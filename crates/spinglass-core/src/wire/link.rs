@@ -301,7 +301,7 @@ impl Link {
         let own = self.epoch;
         let mut others = (1..=u8::MAX).map(|step| Epoch(own.0.wrapping_add(step)));
         let next = || others.find(|epoch| crypto.epoch_hash(*epoch).is_some());
-        let moved = self.follower.on_round((round, own), is_alone, next);
+        let moved = self.follower.on_round(round, own, is_alone, next);
         moved.is_some_and(|epoch| self.switch(epoch, crypto))
     }
 

@@ -109,7 +109,7 @@ pub fn peer_boot() -> Boot {
 /// Returns the signed member record of the peer that sends the fuzzed frames.
 pub fn peer_record() -> MemberRecord {
     let (boot, region) = (peer_boot(), ZonePath::root());
-    MemberRecord::sign(&boot, Incarnation(1), peer_address(), (region, None), &mut Gullible(2))
+    MemberRecord::sign(&boot, Incarnation(1), peer_address(), region, None, &mut Gullible(2))
 }
 
 /// The state of one fuzz run: the member under test, its hostile peer's link, and the simulated

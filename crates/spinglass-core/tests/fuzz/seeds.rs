@@ -107,7 +107,7 @@ fn a_solicit() -> Solicit {
 fn a_record(address: &str, region: &str) -> MemberRecord {
     let address: SocketAddr = address.parse().expect("the address parses");
     let region = ZonePath::parse(region).expect("the zone path parses");
-    MemberRecord::sign(&peer_boot(), Incarnation(3), address, (region, None), &mut Gullible(2))
+    MemberRecord::sign(&peer_boot(), Incarnation(3), address, region, None, &mut Gullible(2))
 }
 
 /// Encodes a sample table row of the given `kind`, with one attribute of every value type.

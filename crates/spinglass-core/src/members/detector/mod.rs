@@ -619,9 +619,8 @@ impl Detector {
             let is_same = |at: usize| standing.get(at).map(|it| &it.accusation) == Some(accusation);
             if !stands.is_some_and(is_same) {
                 let Some(observer) = cx.table.agent(accusation.observer) else { continue };
-                let subject = (&verdict.zone, verdict.subject, verdict.incarnation);
                 cx.stats.signatures_checked += 1;
-                if !is_genuine(accusation, subject, observer.issuer(), cx.crypto) {
+                if !is_genuine(accusation, &verdict, observer.issuer(), cx.crypto) {
                     self.cases.insert(verdict.subject, standing);
                     return Err(Reject::Forged);
                 }

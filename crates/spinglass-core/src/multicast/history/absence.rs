@@ -43,11 +43,7 @@ pub(super) struct Notice {
 
 impl Notice {
     /// Begins a notice. It is merged with an unfinished one, and waits for that one's next second.
-    pub(super) fn begin(
-        earlier: Option<Self>,
-        (since, repeats): (Instant, u32),
-        now: Instant,
-    ) -> Self {
+    pub(super) fn begin(earlier: Option<Self>, since: Instant, repeats: u32, now: Instant) -> Self {
         let new = Self { since, until: now, due: now, sent: 0, repeats };
         earlier.map_or(new, |it| Self {
             since: since.min(it.since),
@@ -150,7 +146,8 @@ impl Absence {
     pub(super) fn on_round(
         &mut self,
         contact: Contact,
-        (members, is_new): (usize, bool),
+        members: usize,
+        is_new: bool,
         now: Instant,
     ) -> Option<Instant> {
         if is_new {
@@ -169,7 +166,7 @@ impl Absence {
             self.present = Some(now);
         }
         let since = earliest(since, self.reach.update(members, now))?;
-        self.notice = Some(Notice::begin(self.notice, (since, REPEATS), now));
+        self.notice = Some(Notice::begin(self.notice, since, REPEATS, now));
         Some(since)
     }
 }

@@ -189,11 +189,12 @@ pub(crate) fn ago(now: Instant, age: Duration) -> Instant {
 fn notify(
     notice: &mut (Option<Notice>, ZonePath),
     zone: ZonePath,
-    since: (Instant, u32),
+    since: Instant,
+    repeats: u32,
     now: Instant,
 ) {
     let depth = if notice.0.is_some() { notice.1.common_depth(&zone) } else { zone.depth() };
-    *notice = (Some(Notice::begin(notice.0, since, now)), zone.ancestor(depth));
+    *notice = (Some(Notice::begin(notice.0, since, repeats, now)), zone.ancestor(depth));
 }
 
 impl Multicast {
@@ -235,7 +236,7 @@ impl Multicast {
             history.kind = HistoryKind::Restored;
             history.last_sent = Some(history.started);
             history.first_sent = Some(Instant::default());
-            notify(&mut history.offer, ZonePath::root(), (history.started, REPEATS), now);
+            notify(&mut history.offer, ZonePath::root(), history.started, REPEATS, now);
         }
     }
 
@@ -305,7 +306,7 @@ impl Multicast {
         // Gossip knows nothing of these records, so no zone may be left to it.
         history.first_sent = Some(Instant::default());
         if let Some(age) = offered {
-            notify(&mut history.offer, ZonePath::root(), (ago(now, age), REPEATS), now);
+            notify(&mut history.offer, ZonePath::root(), ago(now, age), REPEATS, now);
         }
     }
 
@@ -314,7 +315,7 @@ impl Multicast {
             let earlier = sought.map(|(began, reach)| now.since(began).saturating_add(reach));
             *sought =
                 Some((now, age.max(earlier.filter(|_| search.is_some()).unwrap_or_default())));
-            *search = Some(Notice::begin(*search, (now, REPEATS), now));
+            *search = Some(Notice::begin(*search, now, REPEATS, now));
         }
     }
 
@@ -409,9 +410,9 @@ impl Multicast {
         let Some(history) = self.history.as_deref_mut() else { return false };
         history.notices_left = NOTICES_PER_ROUND;
         if let Some(since) =
-            history.absence.on_round(contact, (cx.members.count(), round < TAIL_ROUNDS), now)
+            history.absence.on_round(contact, cx.members.count(), round < TAIL_ROUNDS, now)
         {
-            notify(&mut history.offer, ZonePath::root(), (since, REPEATS), now);
+            notify(&mut history.offer, ZonePath::root(), since, REPEATS, now);
         }
         // In a pair, the other member's death looks the same.
         if contact == Contact::Lost && cx.members.count() > 2 {
@@ -461,7 +462,7 @@ impl Multicast {
         if let Some(history) = self.history.as_deref_mut()
             && let Some((depth, since)) = history.zones.on_answer(region, now)
         {
-            notify(&mut history.zone_missed, own.ancestor(depth), (since, REPEATS), now);
+            notify(&mut history.zone_missed, own.ancestor(depth), since, REPEATS, now);
         }
     }
 
@@ -486,7 +487,7 @@ impl Multicast {
                     && !history.is_left_to_gossip(ago(cx.now, ended), margin / 2) =>
             {
                 // The zone repeats its notice. One repetition here merges those of several zones.
-                notify(&mut history.offer, zone, (ago(cx.now, age + margin), 1), cx.now);
+                notify(&mut history.offer, zone, ago(cx.now, age + margin), 1, cx.now);
             }
             Body::Offer { age, zone } if region.is_within(&zone) => {
                 history.closed.retain(|closed| *closed != from);

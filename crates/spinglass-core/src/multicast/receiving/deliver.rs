@@ -27,11 +27,11 @@ impl Multicast {
             self.check_after_absence(id.sender, cx);
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        if stream.discover_until_round.is_some_and(|until| self.round < until) {
+        if stream.start.is_discovering() && !stream.start.has_discovered(self.round) {
             return;
         }
-        stream.discover_until_round = None;
-        let (sieve, deliver_from) = (stream.delivered, stream.deliver_from);
+        stream.start.end_discovery();
+        let (sieve, deliver_from) = (stream.delivered, stream.start.first());
         let takes_batches = consumer == Consumer::Application
             && sieve.rating() == Rating::ALL
             && !cx.tracer.is_enabled();
@@ -47,7 +47,7 @@ impl Multicast {
             stream.end_replay(stream.window.next() - 1);
             match next {
                 Next::Packet(sequence, held) => {
-                    let is_first = sequence >= deliver_from && replace(&mut stream.begins, false);
+                    let is_first = sequence >= deliver_from && stream.start.on_delivery();
                     if is_first && stream.newest.is_truncated() {
                         let dropped = stream.kept_from(self.round).min(sequence);
                         if dropped > 0 {
@@ -58,8 +58,8 @@ impl Multicast {
                     let content = &stream.joined_content(&held);
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let waited = self.config.round * self.round.saturating_sub(held.round + 1);
-                    let sent = stream.dated.filter(|(end, _)| sequence < *end);
-                    let age = sent.map_or(waited, |(_, sent)| cx.now.since(sent).max(waited));
+                    let sent = stream.start.sent_by(sequence);
+                    let age = sent.map_or(waited, |sent| cx.now.since(sent).max(waited));
                     if has_history && replace(&mut delay, age) != age {
                         cx.deliveries.emit_history(HistoryEvent::Delayed(age));
                     }
@@ -89,8 +89,8 @@ impl Multicast {
                 }
                 Next::Lost { from, packets, thinned } => {
                     cx.stats.packets_thinned += thinned;
-                    let is_replay =
-                        (stream.begins || stream.suspended.is_some()) && from < stream.owed_from;
+                    let is_replay = (stream.start.awaits_replay() || stream.suspended.is_some())
+                        && from < stream.start.owed_from();
                     let is_recoverable = has_history && thinned == 0 && !is_replay;
                     cx.stats.packets_unrepaired += packets - thinned;
                     if !is_recoverable {
@@ -99,12 +99,14 @@ impl Multicast {
                     }
                     // Packets that were carried for others, sent before the application wanted
                     // them, or no longer kept are no gap.
-                    let kept = if stream.begins { stream.kept_from(self.round) } else { 0 };
-                    let kept = kept.min(stream.owed_from);
+                    let kept =
+                        if stream.start.awaits_replay() { stream.kept_from(self.round) } else { 0 };
+                    let kept = kept.min(stream.start.owed_from());
                     let mut numbers =
                         from.max(deliver_from).max(kept)..from.saturating_add(packets);
                     let is_meant = |number| {
-                        sieve.takes(number) && (stream.is_replayed || stream.sampling.took(number))
+                        sieve.takes(number)
+                            && (stream.start.is_replayed() || stream.sampling.took(number))
                     };
                     let are_meant = numbers.any(is_meant);
                     let Some(assembler) = &mut stream.assembler else { continue };

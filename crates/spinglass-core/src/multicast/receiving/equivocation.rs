@@ -92,7 +92,7 @@ impl Multicast {
         let (sequence, held) = [newest - back, newest]
             .into_iter()
             .find_map(|sequence| stream.window.held(sequence).map(|held| (sequence, held)))?;
-        Some(Sample::of(sequence, &held.leaf(), (self.own, self.round), crypto))
+        Some(Sample::of(sequence, &held.leaf(), self.own, self.round, crypto))
     }
 
     /// Compares a digest's packet fingerprints with the packets held here, and sends its sender
@@ -108,8 +108,7 @@ impl Multicast {
             let held =
                 self.streams.get(stream).and_then(|stream| stream.window.held(sample.sequence));
             let Some(held) = held else { continue };
-            let reporter = (from.id, digest.round);
-            let own = Sample::of(sample.sequence, &held.leaf(), reporter, cx.crypto);
+            let own = Sample::of(sample.sequence, &held.leaf(), from.id, digest.round, cx.crypto);
             if own == *sample {
                 continue;
             }

@@ -18,7 +18,7 @@ use crate::event::Reject;
 use crate::id::{MemberId, Sequence, StreamId};
 use crate::interest::share::PacketKey;
 use crate::multicast::flow::pace::Arrival;
-use crate::multicast::retention::keep::{NOTHING, TAIL_ROUNDS, UNKNOWN_ROUNDS};
+use crate::multicast::retention::keep::{TAIL_ROUNDS, UNKNOWN_ROUNDS};
 use crate::multicast::streams::slot::Accepted;
 use crate::multicast::{Cx, Multicast};
 use crate::packet::held::{HeldRun, UNSHARED_BYTES};
@@ -319,7 +319,7 @@ impl Multicast {
             {
                 self.resume(&packet.header, *via == Via::Repair, cx);
             }
-            Some(stream) if stream.deliver_from == NOTHING => {
+            Some(stream) if !stream.start.has_first() => {
                 self.start_after_old(&packet.header, age, cx);
             }
             Some(_) => (),

@@ -30,7 +30,7 @@ impl Multicast {
             else {
                 continue;
             };
-            if stream.is_replayed && Some(id) < begun {
+            if stream.start.is_replayed() && Some(id) < begun {
                 // The application has asked for these old messages.
                 self.deliver_stream(id, cx);
             } else if must_wait {

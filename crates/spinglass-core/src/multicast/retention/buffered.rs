@@ -49,3 +49,17 @@ impl Buffered {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_eviction_rules_out_only_its_own_kind_and_only_in_its_round() {
+        let mut buffered = Buffered::default();
+        buffered.set_exhausted(Victim::Quiet, 7);
+        assert!(buffered.is_exhausted(Victim::Quiet, 7));
+        assert!(!buffered.is_exhausted(Victim::Largest, 7));
+        assert!(!buffered.is_exhausted(Victim::Quiet, 8));
+    }
+}

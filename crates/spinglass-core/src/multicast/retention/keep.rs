@@ -35,9 +35,6 @@ const EXAMINED_PER_ROUND: usize = 128;
 pub(in crate::multicast) const KEPT_GIVE_UP_ROUNDS: u32 = 60;
 /// The age in gossip rounds assumed for a packet of unknown age: the maximum representable value.
 pub(in crate::multicast) const UNKNOWN_ROUNDS: u32 = u8::MAX as u32;
-/// The value of `deliver_from` for a stream of which nothing is delivered yet, since all its
-/// packets are old.
-pub(in crate::multicast) const NOTHING: u64 = u64::MAX;
 /// Packets of quiet streams may fill at most `1 / QUIET_ONE_IN` of the buffers.
 const QUIET_ONE_IN: usize = 2;
 

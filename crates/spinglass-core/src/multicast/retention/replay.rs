@@ -7,7 +7,7 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-use super::keep::{NOTHING, TAIL_ROUNDS};
+use super::keep::TAIL_ROUNDS;
 use crate::event::Event;
 use crate::id::{Sequence, StreamId, TopicId};
 use crate::multicast::format::framing::Assembler;
@@ -39,17 +39,21 @@ impl Multicast {
             let Some(assembler) = stream.assembler.as_mut().map(core::mem::take) else { continue };
             let next = stream.window.next();
             stream.suspended.get_or_insert_with(|| Box::new(Suspended { next, assembler }));
-            let until = Sequence(next.max(stream.deliver_from.min(stream.window.high())));
+            let until = Sequence(next.max(stream.start.first().min(stream.window.high())));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
-            (stream.deliver_from, stream.begins, stream.is_replayed) = (0, true, true);
-            stream.owed_from = if stream.sampling.is_raised() { u64::MAX } else { until.0 };
+            stream.start.replay_from(0);
+            stream.start.set_owed_from(if stream.sampling.is_raised() {
+                u64::MAX
+            } else {
+                until.0
+            });
             stream.rewind(
                 stream.kept_from(self.round).min(stream.window.low(false)),
                 cx.now,
                 self.round,
             );
             if stream.sampling.is_outdated() {
-                stream.discover_until_round.get_or_insert(self.round + REFRESH_ROUNDS);
+                stream.start.discover_until(self.round + REFRESH_ROUNDS);
                 stream.active_round = stream.active_round.max(self.round);
             }
             cx.timers.set_earlier(Timer::Solicit, cx.now);
@@ -60,7 +64,7 @@ impl Multicast {
     /// Announces each outdated stream that awaits a replay to its sender, which answers with any
     /// newer packets.
     pub(in crate::multicast) fn refresh_replays(&mut self, cx: &mut Cx<'_>) {
-        let waiting = self.streams.active().filter(|it| it.discover_until_round.is_some());
+        let waiting = self.streams.active().filter(|it| it.start.is_discovering());
         let outdated = waiting.filter(|it| it.sampling.is_outdated()).map(|it| it.id);
         for id in outdated.collect::<Vec<_>>() {
             if let Some(sender) = cx.members.address_of(id.sender) {
@@ -93,10 +97,10 @@ impl Multicast {
             return;
         }
         stream.sampling.take_from(first);
-        if !is_buffered && stream.deliver_from != NOTHING {
-            stream.deliver_from = stream.deliver_from.max(live);
+        if !is_buffered && stream.start.has_first() {
+            stream.start.skip_to(live);
         }
-        if stream.begins {
+        if stream.start.awaits_replay() {
             stream.skip_to(first);
         }
         if stream.assembler.is_some() {

@@ -16,6 +16,7 @@
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
+use super::delivery_start::DeliveryStart;
 use super::positions::{Position, Positions};
 use super::set::Class;
 use super::stream::Stream;
@@ -27,7 +28,7 @@ use crate::interest::share::{Rating, Share};
 use crate::members::Members;
 use crate::multicast::format::framing::Assembler;
 use crate::multicast::receiving::deliver::emit_gap;
-use crate::multicast::retention::keep::{NOTHING, Newest, TAIL_ROUNDS};
+use crate::multicast::retention::keep::{Newest, TAIL_ROUNDS};
 use crate::multicast::{Cx, Multicast, PLAN_ROUNDS};
 use crate::stats::LimitStats;
 
@@ -143,7 +144,7 @@ impl Multicast {
             self.is_unresolved(id.topic)
                 || cx.members.know_patterns() && cx.members.text(id.topic).is_none()
         };
-        stream.discover_until_round.is_some()
+        stream.start.is_discovering()
             || self.is_starting(id)
             || id.sender != self.own && stream.newest.is_young(self.round) && needs_text()
     }
@@ -223,10 +224,13 @@ impl Multicast {
             position.round = stream.newest.round();
         } else if is_unresolved && stream.assembler.is_none() {
             // Its packets may match a pattern, so they remain owed.
-            position = stream.resumes.unwrap_or(Position { next: stream.floor, ..position });
-            if stream.deliver_from != NOTHING && self.perhaps(id.topic, cx).is_some() {
+            position = stream
+                .start
+                .resumes()
+                .unwrap_or_else(|| Position { next: stream.start.floor(), ..position });
+            if stream.start.has_first() && self.perhaps(id.topic, cx).is_some() {
                 self.limit_stats_mut().topics_unnamed += 1;
-                let from = position.next.max(stream.deliver_from);
+                let from = position.next.max(stream.start.first());
                 let packets = stream.window.high().saturating_sub(from);
                 self.report_missed(self.missing(id, from, packets, cx), Start::Live, cx);
             }
@@ -336,10 +340,13 @@ impl Multicast {
         let Some((position, retained)) = self.take_position(&id) else { return };
         let mut stream = Stream::new(id, position.next, cx.now, self.round);
         stream.newest = Newest::old(position.next, retained, self.round);
-        (stream.floor, stream.deliver_from) = (position.next, position.next);
+        stream.start = DeliveryStart::new(position.next);
+        stream.start.begin_at(position.next);
         if self.is_still_subscribed(id, position, cx) {
             stream.assembler = self.start(id.topic).map(|_| Assembler::default());
-            stream.resumes = stream.assembler.is_none().then_some(position);
+            if stream.assembler.is_none() {
+                stream.start.resume_at(position);
+            }
             stream.take(Share { rating: position.fraction, ceiling: self.cap.ceiling() });
         }
         self.add_stream(stream, cx);
@@ -397,7 +404,7 @@ impl Stream {
     /// Returns the fraction of a stream's messages to which the application has been subscribed
     /// without interruption.
     fn delivered_fraction(&self) -> Rating {
-        match self.assembler.is_some() && self.deliver_from != NOTHING {
+        match self.assembler.is_some() && self.start.has_first() {
             true => self.delivered.rating().min(self.sampling.fraction_before_raise()),
             false => Rating::NONE,
         }

@@ -1,6 +1,7 @@
 //! A member's state of each stream, active or idle.
 
 mod arrivals;
+pub(super) mod delivery_start;
 pub(super) mod idle;
 pub(super) mod positions;
 mod sampling;

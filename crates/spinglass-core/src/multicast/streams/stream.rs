@@ -6,7 +6,7 @@ use alloc::boxed::Box;
 use bytes::Bytes;
 
 use super::arrivals::Arrivals;
-use super::positions::Position;
+use super::delivery_start::DeliveryStart;
 use super::sampling::Sampling;
 use super::set::Class;
 use super::slot::{Accepted, Holding, Hole, Released, Slot};
@@ -19,7 +19,7 @@ use crate::multicast::flow::backpressure::Upstream;
 use crate::multicast::format::framing::Assembler;
 use crate::multicast::repair::catch_up::BACKLOG_BYTES;
 use crate::multicast::repair::tails::Tail;
-use crate::multicast::retention::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
+use crate::multicast::retention::keep::{KEPT_GIVE_UP_ROUNDS, Newest, TAIL_ROUNDS};
 use crate::multicast::retention::replay::Suspended;
 use crate::packet::held::{Held, HeldRun};
 use crate::packet::pool::Pool;
@@ -42,8 +42,6 @@ pub(in crate::multicast) struct Stream {
     /// Reassembles messages from the stream's packets; `None` if they are not delivered to the
     /// application.
     pub(in crate::multicast) assembler: Option<Assembler>,
-    /// Nothing is delivered before this round: partners may still announce older packets.
-    pub(in crate::multicast) discover_until_round: Option<u32>,
     pub(in crate::multicast) arrivals: Arrivals,
     /// The last round in which a new packet arrived or a packet was missing.
     pub(in crate::multicast) active_round: u32,
@@ -56,8 +54,6 @@ pub(in crate::multicast) struct Stream {
     pub(in crate::multicast) credit: usize,
     pub(in crate::multicast) tail: Tail,
     pub(in crate::multicast) upstream: Upstream,
-    /// The packets below this number were old when the stream began, and were sent by that time.
-    pub(in crate::multicast) dated: Option<(u64, Instant)>,
     pub(in crate::multicast) class: Class,
     /// The stream's data rate, as stated in its newest packet.
     load: Load,
@@ -66,27 +62,11 @@ pub(in crate::multicast) struct Stream {
     /// A hash of the topic's subscribers at the last check, to detect changes.
     pub(in crate::multicast) subscribers: Option<u64>,
     pub(in crate::multicast) sampling: Sampling,
-    /// The filter that selects the messages to deliver, from the sequence number `deliver_from` on.
-    /// That number is [`NOTHING`] while all received packets are too old to deliver.
+    /// The filter that selects the messages to deliver.
     pub(in crate::multicast) delivered: Sieve,
-    pub(in crate::multicast) deliver_from: u64,
+    pub(in crate::multicast) start: DeliveryStart,
     /// The round in which the stream was created or revived.
     pub(in crate::multicast) first_round: u32,
-    /// Whether the stream began here with its first packet, as that was spread.
-    pub(in crate::multicast) is_fresh: bool,
-    /// Packets below this number were already delivered or reported as lost when the idle stream
-    /// was last freed.
-    pub(in crate::multicast) floor: u64,
-    /// The saved position from which delivery resumes, once the topic has been checked against the
-    /// wildcard subscriptions.
-    pub(in crate::multicast) resumes: Option<Position>,
-    /// Whether delivery starts with retained packets, and none has been delivered yet.
-    pub(in crate::multicast) begins: bool,
-    /// The sequence number from which every lost packet must be reported as a gap, even if it is no
-    /// longer retained.
-    pub(in crate::multicast) owed_from: u64,
-    /// Whether the application has requested the stream's retained messages.
-    pub(in crate::multicast) is_replayed: bool,
     pub(in crate::multicast) suspended: Option<Box<Suspended>>,
     /// The stream's counters.
     pub(in crate::multicast) tally: TopicTally,
@@ -99,29 +79,21 @@ impl Stream {
             id,
             window: Window::new(start),
             assembler: None,
-            discover_until_round: None,
             arrivals: Arrivals::new(now),
             active_round: round,
             first_round: round,
-            is_fresh: false,
             awaited_until: 0,
             fetched_round: 0,
             credit: BACKLOG_BYTES,
             tail: Tail::default(),
             upstream: Upstream::default(),
-            dated: None,
             class: Class::Application,
             load: Load::NONE,
             newest: Newest::unknown(start, round),
             subscribers: None,
             sampling: Sampling::new(Sieve::new(Share::ALL, &id)),
             delivered: Sieve::new(Share::ALL, &id),
-            deliver_from: 0,
-            floor: 0,
-            resumes: None,
-            begins: false,
-            owed_from: u64::MAX,
-            is_replayed: false,
+            start: DeliveryStart::new(0),
             suspended: None,
             tally: TopicTally::default(),
         }
@@ -135,7 +107,7 @@ impl Stream {
     /// The packet in which a partly received message for the application starts, if there is one.
     pub(in crate::multicast) fn open_since(&self) -> Option<u64> {
         let first = self.assembler.as_ref()?.open_since()?;
-        Some(first.0).filter(|first| *first >= self.deliver_from && self.delivered.takes(*first))
+        Some(first.0).filter(|first| *first >= self.start.first() && self.delivered.takes(*first))
     }
 
     /// Whether all packets were delivered or given up, and only retained packets are still
@@ -186,7 +158,8 @@ impl Stream {
         }
         self.arrivals.add_size(held.bytes());
         let filled = self.window.insert(sequence, held);
-        if filled.is_some_and(|hole| hole.is_kept || self.is_replayed) && self.is_retained(sequence)
+        if filled.is_some_and(|hole| hole.is_kept || self.start.is_replayed())
+            && self.is_retained(sequence)
         {
             self.fetched_round = round;
         }
@@ -198,8 +171,8 @@ impl Stream {
     fn note_newest(&mut self, header: &PacketHeader, age: u32, round: u32) {
         self.load = header.load;
         self.newest = Newest::of(header, age, round);
-        if age <= TAIL_ROUNDS && self.deliver_from == NOTHING {
-            self.deliver_from = header.sequence.0 - u64::from(header.recent);
+        if age <= TAIL_ROUNDS && !self.start.has_first() {
+            self.start.begin_at(header.sequence.0 - u64::from(header.recent));
         }
     }
 
@@ -260,7 +233,7 @@ impl Stream {
     pub(in crate::multicast) fn is_steady(&self) -> bool {
         self.sampling.sieve().rating() > Rating::NONE
             && !self.sampling.is_raised()
-            && self.deliver_from != NOTHING
+            && self.start.has_first()
     }
 
     /// Makes a subscription that replaced none take all packets from `first` on.
@@ -279,7 +252,7 @@ impl Stream {
     /// Skips the packets below the sequence number `first`, so that they are neither delivered nor
     /// requested.
     pub(in crate::multicast) fn skip_to(&mut self, first: u64) {
-        self.deliver_from = self.deliver_from.max(first);
+        self.start.skip_to(first);
         self.window.pass_over_until(first);
     }
 
@@ -297,7 +270,7 @@ impl Stream {
     /// Extends the receive window back to the sequence number `low`, to fetch older packets that a
     /// peer still holds.
     pub(in crate::multicast) fn discover(&mut self, low: u64, now: Instant, round: u32) {
-        if self.discover_until_round.is_some() {
+        if self.start.is_discovering() {
             let start = low.max(self.window.base().saturating_sub(HOLES_PER_PACKET_MAX));
             let slot_of = |sequence| self.sampling.unseen(sequence, self.load);
             self.window.extend_back(start, Hole::new(now, round, self.load), slot_of);
@@ -307,7 +280,7 @@ impl Stream {
     /// The content of the packet just popped, joined with that of the following packets that are
     /// adjacent in memory, equal in size and within the round's delivery budget.
     pub(in crate::multicast) fn joined_content(&self, popped: &Held) -> Bytes {
-        let is_steady = !self.begins
+        let is_steady = !self.start.awaits_replay()
             && self.suspended.is_none()
             && self.assembler.as_ref().is_some_and(Assembler::is_synchronized);
         let most = if is_steady { self.credit.div_ceil(popped.len()) } else { 0 };
@@ -381,7 +354,7 @@ impl Stream {
         if is_fetching && is_retained {
             return 0;
         }
-        let is_wanted = self.is_replayed && is_retained;
+        let is_wanted = self.start.is_replayed() && is_retained;
         let old_rounds = if is_retained { KEPT_GIVE_UP_ROUNDS } else { old_rounds };
         let old = |hole: &Hole| {
             let is_kept = hole.is_kept || is_wanted;
@@ -417,7 +390,8 @@ impl Stream {
     /// Gives up all missing packets, and lets all others be delivered at once.
     pub(in crate::multicast) fn give_up_all(&mut self) {
         self.window.give_up_while(|_| true);
-        (self.credit, self.discover_until_round) = (usize::MAX, None);
+        self.credit = usize::MAX;
+        self.start.end_discovery();
     }
 
     /// Turns all undelivered packets into one gap. Buffered ones can still be sent to other
@@ -454,7 +428,7 @@ impl Stream {
             assembler.cut();
         }
         let hole = Hole { is_kept: true, ..Hole::new(now, round, self.load) };
-        let kept = self.kept_from(round).min(self.owed_from);
+        let kept = self.kept_from(round).min(self.start.owed_from());
         self.window.rewind(from, kept, hole, |sequence| self.sampling.sieve().takes(sequence));
     }
 

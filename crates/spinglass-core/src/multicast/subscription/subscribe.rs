@@ -11,8 +11,9 @@ use crate::interest::share::{Rating, Share, Sieve};
 use crate::multicast::format::framing::Assembler;
 use crate::multicast::history::ago;
 use crate::multicast::receiving::delivery::{Consumer, InternalConsumer};
-use crate::multicast::retention::keep::{NOTHING, TAIL_ROUNDS};
+use crate::multicast::retention::keep::TAIL_ROUNDS;
 use crate::multicast::sending::sender::RECENT_ROUNDS;
+use crate::multicast::streams::delivery_start::DeliveryStart;
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Cx, DISCOVER_ROUNDS, Multicast, Via};
 use crate::timer::Timer;
@@ -70,10 +71,10 @@ impl Multicast {
             if stream.assembler.is_some() {
                 continue;
             }
-            let is_buffered = start == Start::Buffered && stream.resumes.is_none();
-            let live = stream.deliver_from.max(stream.window.low(false)).min(stream.window.high());
+            let is_buffered = start == Start::Buffered && stream.start.resumes().is_none();
+            let live = stream.start.first().max(stream.window.low(false)).min(stream.window.high());
             if is_buffered {
-                (stream.deliver_from, stream.begins, stream.is_replayed) = (0, true, true);
+                stream.start.replay_from(0);
                 let kept = stream.kept_from(self.round).min(stream.window.low(false));
                 stream.rewind(kept, cx.now, self.round);
                 cx.timers.set_earlier(Timer::Solicit, cx.now);
@@ -111,8 +112,8 @@ impl Multicast {
             if stream.assembler.is_some() {
                 continue;
             }
-            if !waits && stream.deliver_from != NOTHING {
-                stream.deliver_from = stream.window.next();
+            if !waits && stream.start.has_first() {
+                stream.start.begin_at(stream.window.next());
             }
             if stream.sampling.sieve().rating() == Rating::NONE {
                 self.remove_stream(&id, cx.members);
@@ -303,26 +304,32 @@ impl Multicast {
         let floor = self.take_position(&id).map_or(0, |(position, _)| position.next);
         let recent = recent.min(sequence.0.saturating_sub(floor));
         let first = sequence.0 - kept.max(recent);
-        let live_from = if is_old { NOTHING } else { sequence.0 - recent };
         let mut stream = Stream::new(id, first, cx.now, self.round);
-        stream.floor = floor.min(first);
-        stream.is_fresh = sequence.0 == 0 && via == Via::Spread;
+        stream.start = DeliveryStart::new(floor.min(first));
+        if sequence.0 == 0 && via == Via::Spread {
+            stream.start.mark_fresh();
+        }
         if self.history.is_some() && (2..=TAIL_ROUNDS).contains(&age) {
-            stream.dated = Some((sequence.0 + 1, ago(cx.now, self.config.round * (age - 1))));
+            stream.start.date(sequence.0 + 1, ago(cx.now, self.config.round * (age - 1)));
         }
         if buffered && !was_there && first > 0 {
-            stream.discover_until_round = Some(self.round + DISCOVER_ROUNDS);
+            stream.start.discover_until(self.round + DISCOVER_ROUNDS);
         }
         let assembler = if first == 0 { Assembler::at_start() } else { Assembler::default() };
         stream.assembler = start.map(|_| assembler);
         // Packets that are fetched for others are not for the application.
-        stream.deliver_from = if buffered { first } else { live_from };
-        (stream.begins, stream.is_replayed) = (buffered, buffered);
+        if buffered {
+            stream.start.replay_from(first);
+        } else if is_old {
+            stream.start.await_recent();
+        } else {
+            stream.start.begin_at(sequence.0 - recent);
+        }
         stream.delivered = Sieve::new(self.share(id.topic), &id);
         stream.take(self.share_in_all(id.topic, cx));
         self.add_stream(stream, cx);
         if start.is_some() {
-            let live = live_from.min(sequence.0.saturating_add(1));
+            let live = if is_old { sequence.0.saturating_add(1) } else { sequence.0 - recent };
             self.start_at(id, StartPoint { skipped: 0..first, live, is_buffered: buffered }, cx);
         }
     }

@@ -123,8 +123,11 @@ impl Trust {
         let StreamId { sender, topic, .. } = *stream;
         let holder = self.check(sender, wall_s)?;
         let Some(policy) = rules(&self.policy, &self.imposed) else { return Ok(()) };
-        let who = (sender, holder.certified.name());
-        if self.topics.may_publish(policy, who, topic, text) { Ok(()) } else { Err(Reject::Denied) }
+        if self.topics.may_publish(policy, sender, holder.certified.name(), topic, text) {
+            Ok(())
+        } else {
+            Err(Reject::Denied)
+        }
     }
 
     /// Checks that this member may publish on a topic. If only the hash of the topic name is known,
@@ -141,8 +144,10 @@ impl Trust {
         let (Some(policy), Some(held)) = (rules, self.held.get(&self.own)) else {
             return Ok(());
         };
-        let who = (self.own, held.holder.certified.name());
-        if self.topics.may_publish(policy, who, topic, || text.cloned()) {
+        if self
+            .topics
+            .may_publish(policy, self.own, held.holder.certified.name(), topic, || text.cloned())
+        {
             return Ok(());
         }
         text.map_or(Err(Denied { rule: None }), |text| self.decide_own(&Action::Publish(text)))

@@ -66,7 +66,8 @@ impl Topics {
     pub(super) fn may_publish(
         &mut self,
         policy: &Policy,
-        (id, name): (MemberId, &SpiffeId),
+        id: MemberId,
+        name: &SpiffeId,
         topic: TopicId,
         text: impl FnOnce() -> Option<Arc<str>>,
     ) -> bool {
@@ -156,7 +157,7 @@ mod tests {
         let may_know = |topics: &mut Topics, name: &str, topic, text: Option<&str>| {
             let name = SpiffeId::parse(&alloc::format!("spiffe://example.org{name}")).unwrap();
             topics.forget_decisions();
-            topics.may_publish(&policy, (MemberId([1; 16]), &name), topic, || text.map(Into::into))
+            topics.may_publish(&policy, MemberId([1; 16]), &name, topic, || text.map(Into::into))
         };
         let may = |topics: &mut Topics, name, topic| may_know(topics, name, topic, None);
         assert!(may(&mut topics, "/usa/n1", news) && !may(&mut topics, "/usa/bad", news));

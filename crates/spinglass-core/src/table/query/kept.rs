@@ -36,7 +36,8 @@ struct Answer {
 impl Kept {
     pub(super) fn keep(
         &mut self,
-        (asker, to): (MemberId, SocketAddr),
+        asker: MemberId,
+        to: SocketAddr,
         number: u64,
         bytes: Vec<u8>,
         now: Instant,
@@ -73,7 +74,8 @@ impl Kept {
     /// cached query response. Returns `None` if it is not cached.
     pub(super) fn pieces(
         &self,
-        (asker, number): (MemberId, u64),
+        asker: MemberId,
+        number: u64,
         indices: impl IntoIterator<Item = u16>,
         piece_bytes: usize,
     ) -> Option<(SocketAddr, Vec<Piece>)> {
@@ -103,7 +105,7 @@ mod tests {
 
     fn keep(kept: &mut Kept, number: u64, bytes: usize, now: Instant) {
         let to = SocketAddr::from(([127, 0, 0, 1], 1));
-        kept.keep((ASKER, to), number, alloc::vec![0; bytes], now);
+        kept.keep(ASKER, to, number, alloc::vec![0; bytes], now);
     }
 
     #[test]
@@ -113,7 +115,7 @@ mod tests {
             keep(&mut kept, number, KEPT_BYTES_MAX / 8, Instant::START);
         }
         assert_eq!((kept.count(ASKER, Instant::START), kept.bytes), (8, KEPT_BYTES_MAX));
-        assert!(kept.pieces((ASKER, 11), [0], 900).is_none());
+        assert!(kept.pieces(ASKER, 11, [0], 900).is_none());
         for number in 0..300 {
             keep(&mut kept, 100 + number, 1, Instant::START);
         }
@@ -130,14 +132,14 @@ mod tests {
         let later = Instant::START + KEPT_FOR;
         assert_eq!(kept.count(ASKER, later), 0);
         keep(&mut kept, 3, 10, later);
-        assert!(kept.pieces((ASKER, 2), [0], 900).is_none());
+        assert!(kept.pieces(ASKER, 2, [0], 900).is_none());
     }
 
     #[test]
     fn query_responses_are_split_into_equal_fragments_with_a_shorter_last_one() {
         let mut kept = Kept::default();
         keep(&mut kept, 1, 2000, Instant::START);
-        let (_, pieces) = kept.pieces((ASKER, 1), 0..8, 900).unwrap();
+        let (_, pieces) = kept.pieces(ASKER, 1, 0..8, 900).unwrap();
         let sizes: Vec<_> = pieces.iter().map(|piece| (piece.count, piece.bytes.len())).collect();
         assert_eq!(sizes, [(3, 900), (3, 900), (3, 200)]);
     }

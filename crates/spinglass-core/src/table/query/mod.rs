@@ -224,7 +224,7 @@ impl Queries {
             (self.bytes_left, self.steps_left) = (BYTES_PER_SECOND, STEPS_PER_SECOND);
         }
         match message {
-            Message::Ask(ask) => self.on_ask(from, &ask, cx),
+            Message::Ask(ask) => self.on_ask(from.0, from.1, &ask, cx),
             Message::Heard(number) => {
                 if let Some((_, subquery)) = self.subquery(number, from.1) {
                     subquery.on_ack(cx.now.monotonic);
@@ -234,15 +234,15 @@ impl Queries {
             Message::Fetch(fetch) if fetch.indices.is_empty() => {
                 self.kept.forget(from.0, fetch.number);
             }
-            Message::Fetch(fetch) => self.send_pieces((from.0, fetch.number), fetch.indices, cx),
+            Message::Fetch(fetch) => self.send_pieces(from.0, fetch.number, fetch.indices, cx),
         }
         Ok(())
     }
 
-    fn on_ask(&mut self, (id, to): (MemberId, SocketAddr), ask: &Ask, cx: &mut QueryCx<'_>) {
+    fn on_ask(&mut self, id: MemberId, to: SocketAddr, ask: &Ask, cx: &mut QueryCx<'_>) {
         let number = ask.number;
-        if self.kept.pieces((id, number), [], self.piece_bytes()).is_some() {
-            return self.send_pieces((id, number), 0..FIRST_PIECES, cx);
+        if self.kept.pieces(id, number, [], self.piece_bytes()).is_some() {
+            return self.send_pieces(id, number, 0..FIRST_PIECES, cx);
         }
         let asker = Asker::Member { id, to, number };
         if self.searches.values().any(|search| search.asker == asker) {
@@ -452,8 +452,8 @@ impl Queries {
                 if report.found == Found::Refused {
                     return self.answer_at_once(to, number, Found::Refused, cx);
                 }
-                self.kept.keep((id, to), number, report.bytes(), now);
-                self.send_pieces((id, number), 0..FIRST_PIECES, cx);
+                self.kept.keep(id, to, number, report.bytes(), now);
+                self.send_pieces(id, number, 0..FIRST_PIECES, cx);
             }
         }
     }
@@ -476,11 +476,13 @@ impl Queries {
 
     fn send_pieces(
         &mut self,
-        answer: (MemberId, u64),
+        asker: MemberId,
+        number: u64,
         indices: impl IntoIterator<Item = u16>,
         cx: &mut QueryCx<'_>,
     ) {
-        let Some((to, pieces)) = self.kept.pieces(answer, indices, self.piece_bytes()) else {
+        let Some((to, pieces)) = self.kept.pieces(asker, number, indices, self.piece_bytes())
+        else {
             return;
         };
         for piece in pieces {

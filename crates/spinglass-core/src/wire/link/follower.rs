@@ -49,7 +49,8 @@ impl Follower {
     /// whose key this member has.
     pub(super) fn on_round(
         &mut self,
-        (round, own): (u32, Epoch),
+        round: u32,
+        own: Epoch,
         is_alone: impl FnOnce() -> bool,
         next: impl FnOnce() -> Option<Epoch>,
     ) -> Option<Epoch> {
@@ -98,13 +99,13 @@ mod tests {
             if round >= 100 {
                 follower.observe(NEW);
             }
-            let moved = follower.on_round((round, own), || false, || None);
+            let moved = follower.on_round(round, own, || false, || None);
             own = moved.unwrap_or(own);
             assert_eq!(own, if round < 120 { OLD } else { NEW }, "in round {round}");
         }
         // A late member under the old key does not change it back.
         follower.observe(OLD);
-        assert_eq!(follower.on_round((200, own), || false, || None), None);
+        assert_eq!(follower.on_round(200, own, || false, || None), None);
     }
 
     #[test]
@@ -114,7 +115,7 @@ mod tests {
             if round % 150 == 0 {
                 follower.observe(NEW);
             }
-            assert_eq!(follower.on_round((round, OLD), || false, || None), None);
+            assert_eq!(follower.on_round(round, OLD, || false, || None), None);
         }
     }
 
@@ -122,15 +123,15 @@ mod tests {
     fn a_member_without_peers_alternates_old_and_new_group_keys_until_it_gets_a_reply() {
         let (mut follower, mut own, mut moves) = (Follower::default(), OLD, 0);
         for round in 1..=100 {
-            let moved = follower.on_round((round, own), || true, || Some(other(own)));
+            let moved = follower.on_round(round, own, || true, || Some(other(own)));
             moves += u32::from(moved.is_some());
             own = moved.unwrap_or(own);
         }
         assert_eq!((moves, own), (2, OLD));
-        own = follower.on_round((150, own), || true, || Some(NEW)).expect("the new key is tried");
+        own = follower.on_round(150, own, || true, || Some(NEW)).expect("the new key is tried");
         follower.observe(OLD);
-        assert_eq!(follower.on_round((151, own), || false, || None), Some(OLD));
+        assert_eq!(follower.on_round(151, own, || false, || None), Some(OLD));
         // A member that knows others keeps its key, however quiet they are.
-        assert_eq!(follower.on_round((900, OLD), || false, || Some(NEW)), None);
+        assert_eq!(follower.on_round(900, OLD, || false, || Some(NEW)), None);
     }
 }

@@ -104,15 +104,15 @@ pub fn accuse(
     Accusation { observer, counter: version.counter, signature: crypto.sign(&signed) }
 }
 
-/// Whether the agent with this public key signed `accusation`.
+/// Whether the agent with this public key signed `accusation` against the subject of `verdict`.
 pub fn is_genuine(
     accusation: &Accusation,
-    (zone, subject, incarnation): (&ZonePath, RowKey, Incarnation),
+    verdict: &Verdict,
     public_key: &PublicKey,
     crypto: &mut dyn Crypto,
 ) -> bool {
-    let version = Version { incarnation, counter: accusation.counter };
-    let signed = signed_bytes(zone, subject, version, accusation.observer);
+    let version = Version { incarnation: verdict.incarnation, counter: accusation.counter };
+    let signed = signed_bytes(&verdict.zone, verdict.subject, version, accusation.observer);
     crypto.verify(public_key, &signed, &accusation.signature)
 }
 

@@ -53,7 +53,8 @@ impl MemberRecord {
         boot: &Boot,
         incarnation: Incarnation,
         address: SocketAddr,
-        (region, certificate): (ZonePath, Option<Hash>),
+        region: ZonePath,
+        certificate: Option<Hash>,
         crypto: &mut dyn Crypto,
     ) -> Self {
         let mut record = Self {

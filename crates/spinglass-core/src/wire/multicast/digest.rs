@@ -92,7 +92,8 @@ impl Sample {
     pub fn of(
         sequence: u64,
         leaf: &[u8],
-        (sender, round): (MemberId, u32),
+        sender: MemberId,
+        round: u32,
         crypto: &mut dyn Crypto,
     ) -> Self {
         let (leaf, round) = (crypto.hash(Domain::Leaf, leaf), round.to_le_bytes());

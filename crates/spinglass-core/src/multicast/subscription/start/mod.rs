@@ -32,7 +32,7 @@ use crate::multicast::receiving::deliver::emit_gap;
 use crate::multicast::receiving::delivery::Consumer;
 use crate::multicast::repair::patience::round_trip_to;
 use crate::multicast::repair::request_backoff::is_local;
-use crate::multicast::retention::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
+use crate::multicast::retention::keep::{KEPT_GIVE_UP_ROUNDS, TAIL_ROUNDS};
 use crate::multicast::streams::positions::Position as IdlePosition;
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Cx, Multicast, PacketHeader};
@@ -143,18 +143,18 @@ impl Multicast {
         cx: &mut Cx<'_>,
     ) {
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        point.skipped.start = point.skipped.start.max(stream.floor).min(point.skipped.end);
-        if let Some(position) = stream.resumes.take() {
+        point.skipped.start = point.skipped.start.max(stream.start.floor()).min(point.skipped.end);
+        if let Some(position) = stream.start.take_resumption() {
             return self.finish_start(id, &point, position.next, cx);
         }
-        let (is_fresh, exact) = (stream.is_fresh, self.exact_start(id, cx));
+        let (is_fresh, exact) = (stream.start.is_fresh(), self.exact_start(id, cx));
         let exact = exact.filter(|_| !point.is_buffered);
         // A stream's last packets are offered for a tail's time, and name those of another.
         let tails = 2 * TAIL_ROUNDS * self.config.round;
         let may_be_early = !is_fresh && exact.is_some_and(|start| cx.now.since(start) <= tails);
         let owed_since = exact.or_else(|| self.owed_since(id, cx));
         if let Some(stream) = self.streams.get_mut(&id).filter(|_| owed_since.is_some()) {
-            stream.owed_from = point.live;
+            stream.start.set_owed_from(point.live);
         }
         let Some(owed_since) =
             owed_since.filter(|_| may_be_early || self.should_ask(id, &point, cx))
@@ -323,13 +323,13 @@ impl Multicast {
             // A replay that has begun meanwhile asks for the earlier packets.
             if let Some(stream) = self.streams.get_mut(&id)
                 && pending.may_be_early
-                && !stream.is_replayed
+                && !stream.start.is_replayed()
             {
                 let quiet = self.config.round * stream.newest.quiet_rounds(self.round);
                 let is_early = quiet > cx.now.since(pending.owed_since);
                 let estimate = if is_early { stream.window.high() } else { 0 };
                 let first = if owed == u64::MAX { estimate } else { owed };
-                stream.deliver_from = stream.deliver_from.max(first);
+                stream.start.skip_to(first);
             }
             let leaves_out = owed != u64::MAX && owed > pending.point.skipped.start;
             if leaves_out && cx.now > pending.trusted_until && self.exact_start(id, cx).is_some() {
@@ -356,13 +356,13 @@ impl Multicast {
             cx.deliveries.emit_history(HistoryEvent::Offered { publisher: id.sender, age: None });
         }
         let Some(stream) = self.streams.get_mut(&id) else { return };
-        let may_fetch = !has_forgotten || stream.floor > 0;
+        let may_fetch = !has_forgotten || stream.start.floor() > 0;
         let owed = owed.max(point.skipped.start);
         if point.is_buffered {
             let until = Sequence(point.live.min(owed));
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
-        stream.owed_from = stream.owed_from.min(owed);
+        stream.start.extend_owed(owed);
         if reads_histories && owed < point.skipped.end {
             stream.take_owed(owed, cx.now, self.round);
         }
@@ -371,14 +371,14 @@ impl Multicast {
             // sender is asked at once, and shortens the wait if they are gone.
             let age = KEPT_GIVE_UP_ROUNDS.saturating_sub(self.config.give_up_rounds_min.into());
             stream.rewind(owed, cx.now, self.round.saturating_sub(age));
-            stream.deliver_from = stream.deliver_from.min(owed);
+            stream.start.extend_back(owed);
             cx.timers.set_earlier(Timer::Solicit, cx.now);
             return;
         }
-        stream.deliver_from = stream.deliver_from.min(owed.max(point.skipped.end));
+        stream.start.extend_back(owed.max(point.skipped.end));
         if takes_any(&stream.delivered, owed..point.skipped.end) {
             let packets = point.skipped.end - owed;
-            stream.begins = false;
+            stream.start.on_delivery();
             emit_gap(consumer, self.missing(id, owed, packets, cx), cx);
         }
     }
@@ -440,12 +440,12 @@ fn track<K: Ord>(since: &mut BTreeMap<K, Since>, key: K, is_active: bool, now: S
 /// unrecovered one would be reported as a gap.
 fn can_fetch(stream: &Stream, mut missed: Range<u64>) -> bool {
     // No member holds packets that are older than the ones met here.
-    let is_recent = stream.starts_at(missed.end) && stream.deliver_from != NOTHING;
+    let is_recent = stream.starts_at(missed.end) && stream.start.has_first();
     let sieve = stream.sampling.sieve();
     let is_thinned = |sequence| sieve.takes(sequence) && !sieve.bears(sequence, stream.load());
     (1..=FETCH_PACKETS_MAX).contains(&missed.end.saturating_sub(missed.start))
         && is_recent
-        && !(stream.begins && stream.newest.is_truncated())
+        && !(stream.start.awaits_replay() && stream.newest.is_truncated())
         && missed.all(|sequence| stream.sampling.took(sequence) && !is_thinned(sequence))
 }
 
