@@ -151,7 +151,8 @@ impl Channel {
     pub fn push(&mut self, tag: u64, parts: (Vec<u8>, Bytes), may_wait: bool, now: Instant) {
         let at = if may_wait { now + ACK_DELAY } else { now };
         self.send_at = Some(self.send_at.map_or(at, |earlier| earlier.min(at)));
-        self.writer.push(tag, parts);
+        let (head, payload) = parts;
+        self.writer.push(tag, head, payload);
     }
 
     /// Removes the latest unsent message with `tag` from the queue. Returns `false` if the peer may

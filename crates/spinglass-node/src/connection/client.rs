@@ -330,8 +330,8 @@ impl Peer {
         if may_begin && is_needed {
             self.connection = rng.next_u64();
             let share = KeyShare::from_seed(env::crypto::random_bytes());
-            let hello = (Step::Hello, self.connection, share.public());
-            let hello = Handshake::new(hello, member, cx.signer);
+            let hello =
+                Handshake::new(Step::Hello, self.connection, share.public(), member, cx.signer);
             cx.send_handshake(path.address, &hello);
             let (started, last_hello) = (now, now);
             let attempt = Attempt { share, hello, started, hellos: 1, last_hello, retry_at: None };

@@ -24,7 +24,7 @@ impl Writer {
         self.bytes
     }
 
-    pub(super) fn push(&mut self, tag: u64, (mut head, payload): (Vec<u8>, Bytes)) {
+    pub(super) fn push(&mut self, tag: u64, mut head: Vec<u8>, payload: Bytes) {
         head.splice(..0, ((head.len() + payload.len()) as u32).to_le_bytes());
         self.bytes += head.len() + payload.len();
         self.queue.push_back((tag, [head.into(), payload]));

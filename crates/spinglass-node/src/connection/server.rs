@@ -132,7 +132,7 @@ impl Server {
         if !self.connections.contains_key(&id) && hello.is_valid(from, cx.network.own()) {
             self.make_room(from);
             let share = KeyShare::from_seed(env::crypto::random_bytes());
-            let welcome = Handshake::new((Step::Welcome, id.1, share.public()), from, cx.signer);
+            let welcome = Handshake::new(Step::Welcome, id.1, share.public(), from, cx.signer);
             let key = share.session_key(&hello.share);
             let connection = Connection {
                 session: Session::new(Role::Server, id.1, key, path.rtt, cx.now),
@@ -246,7 +246,7 @@ impl Server {
         }
         for (member, connection) in std::mem::take(&mut self.unknown) {
             if let Some(path) = cx.network.path(member) {
-                let reset = Handshake::new((Step::Reset, connection, [0; 32]), member, cx.signer);
+                let reset = Handshake::new(Step::Reset, connection, [0; 32], member, cx.signer);
                 cx.send_handshake(path.address, &reset);
             }
         }

@@ -355,7 +355,7 @@ fn another_member_can_neither_answer_for_the_server_nor_reset_its_connection() {
     let (call, forger) = (world.call(0, 100_000), SigningKey::from_seed([9; 32]));
     let connection = u64::from_le_bytes(*world.sent[0].1[1..].first_chunk().unwrap());
     for step in [Step::Welcome, Step::Reset] {
-        let forged = Handshake::new((step, connection, [9; 32]), world.members[CLIENT].id, &forger);
+        let forged = Handshake::new(step, connection, [9; 32], world.members[CLIENT].id, &forger);
         world.step(CLIENT, Some(&forged.encode().into()));
         world.run(MS(12));
     }

@@ -52,7 +52,9 @@ pub(super) struct Handshake {
 
 impl Handshake {
     pub(super) fn new(
-        (step, connection, share): (Step, u64, [u8; 32]),
+        step: Step,
+        connection: u64,
+        share: [u8; 32],
         recipient: MemberId,
         signer: &SigningKey,
     ) -> Self {

@@ -142,7 +142,8 @@ impl Sequencer {
     /// messages that wait go on without their predecessors.
     pub(crate) fn push(
         &mut self,
-        (item, number): (Named, Option<u64>),
+        item: Named,
+        number: Option<u64>,
         limits: Limits,
         out: &mut impl FnMut(Named),
     ) {
@@ -306,8 +307,9 @@ mod tests {
             let (mut sequencer, mut got) = (Sequencer::new(), Vec::new());
             while !left.is_empty() {
                 let topic = left[rng.index(left.len())].0;
-                let (_, next) = left.remove(left.iter().position(|it| it.0 == topic).unwrap());
-                sequencer.push(next, ROOMY, &mut record(&mut got));
+                let (_, (item, number)) =
+                    left.remove(left.iter().position(|it| it.0 == topic).unwrap());
+                sequencer.push(item, number, ROOMY, &mut record(&mut got));
             }
             assert_eq!(got, Vec::from_iter(0..60), "seed {seed}");
             assert!(sequencer.waits().is_empty() && sequencer.held == Usage::default());
@@ -319,16 +321,17 @@ mod tests {
         let (mut sequencer, mut got) = (Sequencer::new(), Vec::new());
         let mut messages = published(&[0, 1, 1, 2, 3, 4, 5, 6]).into_iter().skip(1);
         let limits = Limits { events: 3, ..ROOMY };
-        for message in messages.by_ref().take(3) {
-            sequencer.push(message, limits, &mut record(&mut got));
+        for (item, number) in messages.by_ref().take(3) {
+            sequencer.push(item, number, limits, &mut record(&mut got));
         }
         let publisher = sequencer.waits()[0].publisher;
         sequencer.release_older(publisher, Duration::MAX, &mut record(&mut got));
         assert!(got.is_empty());
-        sequencer.push(messages.next().unwrap(), limits, &mut record(&mut got));
+        let (item, number) = messages.next().unwrap();
+        sequencer.push(item, number, limits, &mut record(&mut got));
         assert_eq!(got, [1, 2, 3, 4]);
-        for it in messages.skip(1) {
-            sequencer.push(it, limits, &mut record(&mut got));
+        for (item, number) in messages.skip(1) {
+            sequencer.push(item, number, limits, &mut record(&mut got));
         }
         assert_eq!(got.len(), 4);
         sequencer.release_older(publisher, Duration::ZERO, &mut record(&mut got));
@@ -344,8 +347,8 @@ mod tests {
         if let QueueEntry::One(Event::Message(message)) = &mut last.delivery {
             message.stream.incarnation = Incarnation(7);
         }
-        for message in messages.into_iter().skip(1).chain([(last, None)]) {
-            sequencer.push(message, ROOMY, &mut record(&mut got));
+        for (item, number) in messages.into_iter().skip(1).chain([(last, None)]) {
+            sequencer.push(item, number, ROOMY, &mut record(&mut got));
         }
         assert_eq!(got, [1, 2, 3, 4]);
     }

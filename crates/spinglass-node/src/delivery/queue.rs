@@ -523,7 +523,7 @@ impl Stages<'_> {
         let number = take_number(&mut item.delivery);
         match self.sequencer.take() {
             Some(sequencer) => {
-                sequencer.push((item, number), self.queue.limits, &mut |it| self.admit(it, 2));
+                sequencer.push(item, number, self.queue.limits, &mut |it| self.admit(it, 2));
                 self.sequencer = Some(sequencer);
             }
             None => self.admit(item, 1),

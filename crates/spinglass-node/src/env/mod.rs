@@ -24,6 +24,7 @@ pub mod simulated;
 mod task;
 mod time;
 pub(crate) mod udp;
+mod wake_timer;
 
 pub use self::crypto::random;
 pub use self::locked_file::LockedFile;
@@ -31,3 +32,4 @@ pub use self::task::{Scoped, blocking, spawn, spawn_with_result};
 pub use self::task::{Worked, worker};
 pub use self::time::{Instant, Sleep, Ticks, sleep, sleep_until, timeout, timeout_at, wall};
 pub use self::time::{is_within, unix_time};
+pub use self::wake_timer::WakeTimer;

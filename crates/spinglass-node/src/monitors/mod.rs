@@ -36,7 +36,8 @@ pub(crate) enum Reachability {
 pub(crate) fn spawn(
     address: SocketAddr,
     reached: Reachability,
-    (seeds, names): (Vec<Seed>, Vec<HostPort>),
+    seeds: Vec<Seed>,
+    names: Vec<HostPort>,
     shared: &Arc<Shared>,
     tasks: &mut Vec<Scoped>,
 ) {

@@ -67,9 +67,19 @@ pub enum Next {
 pub(crate) struct Layers {
     all: Vec<Box<dyn Layer>>,
     due: Option<Instant>,
+    has_subscribed: bool,
 }
 
 impl Layers {
+    pub(crate) const fn on_subscribed(&mut self) {
+        self.has_subscribed = true;
+    }
+
+    /// Whether a subscription has begun since the last call.
+    pub(crate) fn take_has_subscribed(&mut self) -> bool {
+        std::mem::take(&mut self.has_subscribed)
+    }
+
     pub(crate) fn add(&mut self, layer: Box<dyn Layer>) {
         self.all.push(layer);
     }

@@ -44,6 +44,7 @@ use crate::runtime::clock::{self, Clock};
 use crate::runtime::directive_file::Found;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
+use crate::runtime::files::Files;
 use crate::runtime::function_file::FunctionFile;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::hub::Hub;
@@ -328,12 +329,17 @@ impl Settings {
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();
         let prober = Prober::new(driver.node(), self.addressing(), seed);
-        let (task, node_status) =
+        let (mut task, node_status) =
             Task::new(driver, host, clock, exchange, history, dropper, prober);
-        let mut task = task.with_directive_file(directive_file).with_function_file(function_file);
         task.add_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
-        let seeds = (self.seeds.clone(), names);
-        monitors::spawn(address, self.reached(bound), seeds, &shared, &mut background);
+        monitors::spawn(
+            address,
+            self.reached(bound),
+            self.seeds.clone(),
+            names,
+            &shared,
+            &mut background,
+        );
         background
             .push(Scoped::spawn(clock::watch(node_status.clone(), Arc::clone(&shared.alarms))));
         let names_file =
@@ -361,7 +367,9 @@ impl Settings {
         }
         let loan = loan.map(|loan| Scoped::spawn(loan.serve(self.multicast, Arc::clone(&shared))));
         background.push(Scoped::spawn(loopback.run(loan, Arc::clone(&shared))));
-        let task = task.with(state_file, (state_lock, identity_lock), background);
+        let files =
+            Files::new(state_file, directive_file, function_file, state_lock, identity_lock);
+        let task = task.with(files, background);
         Ok(Starting { task, shared, status: node_status, info: known, clock, state: self.state })
     }
 

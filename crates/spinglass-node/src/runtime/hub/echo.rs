@@ -91,7 +91,8 @@ impl Echo {
     pub(crate) fn add_pattern(
         &mut self,
         node: &CoreNode,
-        (pattern, reader): (Pattern, Reader),
+        pattern: Pattern,
+        reader: Reader,
         allows: impl Fn(&str) -> bool,
     ) {
         for topic in node.sent_topics().map(TopicId::plain).collect::<BTreeSet<_>>() {

@@ -46,7 +46,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     pub(crate) fn subscribe_pattern(
         &mut self,
         pattern: Pattern,
-        (start, share): (Start, Rating),
+        start: Start,
+        share: Rating,
         queue: SharedQueue,
         allows: impl Fn(&str) -> bool,
     ) {
@@ -60,7 +61,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
             return queue.close();
         }
         if queue.wants_own() {
-            hub.own.add_pattern(self.driver.node(), (pattern.clone(), reader.clone()), allows);
+            hub.own.add_pattern(self.driver.node(), pattern.clone(), reader.clone(), allows);
         }
         if start == Start::Live {
             return hub.add_pattern(pattern, share, reader);

@@ -212,7 +212,7 @@ impl Model {
             }
             None => {
                 let pattern = Pattern::new("t/#").unwrap();
-                router.subscribe_pattern(pattern, (start, Rating::ALL), queue, |_| true);
+                router.subscribe_pattern(pattern, start, Rating::ALL, queue, |_| true);
             }
         });
         let (since_ms, until_ms, events) = (self.now_ms(), u64::MAX, VecDeque::new());
