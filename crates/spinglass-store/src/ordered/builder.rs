@@ -9,9 +9,11 @@ use spinglass_order::{Incarnation, KEEPERS_MAX, MemberIncarnation, Settings};
 use tokio::sync::{mpsc, watch};
 
 use super::application::Application;
+use super::commands::Commands;
 use super::engine::Engine;
 use super::fleet::Fleet;
 use super::gate::Gate;
+use super::registry::Counters;
 use super::task::{Channels, JoinOptions, Task, Topics};
 use super::wal_format::Content;
 use super::wal_writer::{Owner, WalWriter};
@@ -255,8 +257,7 @@ impl OrderedBuilder {
         };
         let seed = env::random();
         let signer = Arc::clone(&shared.signer);
-        let own = (own, group.topic().0);
-        let mut engine = Engine::new(own, settings, signer, seed, before, content);
+        let mut engine = Engine::new(own, group.topic().0, settings, signer, seed, before, content);
         status
             .send_modify(|status| status.is_returning = engine.member().protocol().is_returning());
         if let Some(gate) = gate {
@@ -268,7 +269,7 @@ impl OrderedBuilder {
         let payload = group.subscribe_to(Wanted::live().without_history());
         let subscriptions = [payload, log.subscribe(), log.for_member(id).subscribe()];
         let topics = Topics { group, log, subscriptions };
-        let channels = Channels { commands, urgent, status };
+        let channels = Channels { commands: Commands::new(commands, urgent), status };
         let task = Task::new(engine, options, topics, channels, application, registry, disk);
         guard.disarm();
         env::spawn(task.run());
@@ -278,7 +279,7 @@ impl OrderedBuilder {
 
 /// Removes the node's registry entry for an ordered group on drop, unless the group's task was
 /// started.
-struct RegistryGuard(Option<(Registry, TopicId, (u32, u64))>);
+struct RegistryGuard(Option<(Registry, TopicId, Counters)>);
 
 impl RegistryGuard {
     fn disarm(mut self) {

@@ -134,3 +134,37 @@ impl Consumers {
         self.readers.dispatch(if is_paused { OrderedEvent::Paused } else { OrderedEvent::Resumed });
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::pin::pin;
+    use std::task::{Context, Poll, Waker};
+
+    use super::*;
+
+    fn skips(events: &mut OrderedEvents) -> Vec<Position> {
+        let (mut skips, cx) = (Vec::new(), &mut Context::from_waker(Waker::noop()));
+        while let Poll::Ready(Some(event)) = pin!(events.next()).poll(cx) {
+            if let OrderedEvent::Skipped { until } = event {
+                skips.push(until);
+            }
+        }
+        skips
+    }
+
+    #[test]
+    fn subscribers_are_told_once_of_the_messages_that_a_later_snapshot_replaces() {
+        let mut consumers = Consumers::new(Some(Box::new(Stateless { is_strict: false })));
+        let mut events = consumers.subscribe();
+        let first = Position::default().next();
+        assert!(consumers.on_snapshot(first, &Bytes::new()));
+        assert_eq!(skips(&mut events), []);
+
+        assert!(consumers.on_snapshot(first.next(), &Bytes::new()));
+        consumers.on_view(OrderedView::default(), true, |_| ());
+        assert_eq!(skips(&mut events), [first.next()]);
+
+        consumers.on_view(OrderedView::default(), true, |_| ());
+        assert_eq!(skips(&mut events), [first.next()], "another group has other messages");
+    }
+}

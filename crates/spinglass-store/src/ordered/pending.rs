@@ -7,8 +7,8 @@ use spinglass_order::Packets;
 use tokio::sync::oneshot;
 
 use super::OrderedError;
+use super::commands::Committed;
 use super::deadline::{Deadline, Validity};
-use super::task::Committed;
 
 /// Maximum number of uncommitted messages. Further calls wait: more messages would only take
 /// longer.

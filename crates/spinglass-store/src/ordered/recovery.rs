@@ -5,7 +5,7 @@ use std::time::Duration;
 use spinglass_core::MemberId;
 use tokio::sync::oneshot;
 
-use super::task::Command;
+use super::commands::Command;
 use super::{Ordered, OrderedError, call};
 use spinglass_node::env;
 

@@ -8,13 +8,16 @@ use spinglass_core::TopicId;
 use tokio::sync::{mpsc, watch};
 
 use super::OrderedStatus;
-use super::task::Command;
+use super::commands::Command;
 use spinglass_node::env;
 use spinglass_node::pubsub::topic::TopicHandle;
 
-/// A node's join attempt count in an ordered group and its next message number, kept for when it
-/// rejoins.
-type Progress = (u32, u64);
+/// The counters of a node in an ordered group, which go on when it rejoins.
+#[derive(Debug, Default, Clone, Copy)]
+pub(super) struct Counters {
+    pub(super) join_attempts: u32,
+    pub(super) next_message: u64,
+}
 
 /// The ordered groups that a node is or was a member of, by topic.
 #[derive(Debug, Clone, Default)]
@@ -22,7 +25,7 @@ pub struct Registry(Arc<Mutex<BTreeMap<TopicId, Membership>>>);
 
 #[derive(Debug, Default)]
 struct Membership {
-    before: Progress,
+    before: Counters,
     /// The group's topic name and status channel; `None` once the node has left it.
     now: Option<(String, watch::Receiver<OrderedStatus>)>,
     /// The command channel for leaving an in-memory group. A member with a write-ahead log has
@@ -43,7 +46,7 @@ impl Registry {
         status: &watch::Receiver<OrderedStatus>,
         task: Option<mpsc::WeakSender<Command>>,
         is_witness: bool,
-    ) -> Option<Progress> {
+    ) -> Option<Counters> {
         let mut groups = self.lock();
         let membership = groups.entry(topic.topic()).or_default();
         if membership.now.is_some() {
@@ -54,7 +57,7 @@ impl Registry {
         Some(membership.before)
     }
 
-    pub(super) fn leave(&self, topic: TopicId, before: Progress) {
+    pub(super) fn leave(&self, topic: TopicId, before: Counters) {
         self.lock().insert(topic, Membership { before, ..Membership::default() });
     }
 

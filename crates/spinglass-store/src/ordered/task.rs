@@ -1,101 +1,42 @@
 //! The task of an ordered group: it carries control messages between the engine and the group's
 //! topics, and steps to the application.
 
-use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;
-use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bytes::Bytes;
-use spinglass_core::internal::as_heartbeat;
-use spinglass_core::{Draft, MemberId, Message};
-use spinglass_order::message::{Body, Join, To};
-use spinglass_order::placement::Profile;
-use spinglass_order::{Incarnation, Input, MemberIncarnation, Packets};
-use tokio::sync::{mpsc, oneshot, watch};
+use spinglass_order::message::Join;
+use spinglass_order::{Input, Packets};
+use tokio::sync::{oneshot, watch};
 
-use super::addressees::Addressees;
-use super::application::{Answer, Application, OrderedView};
+use super::application::{Application, OrderedView};
 use super::builder::is_wide;
 use super::calls::Calls;
+use super::commands::{Command, Commands};
 use super::consumers::Consumers;
-use super::control::ControlMessage;
-use super::deadline::{Deadline, Validity};
+use super::deadline::Validity;
 use super::departure::Departure;
 use super::engine::{Engine, Step};
-use super::gate::Progress;
-use super::outgoing::{Outgoing, OwnBatch, StoreMessages};
-use super::over_topics::{self, LARGE_ANSWER_BYTES, SnapshotPacing};
+use super::incoming::Incoming;
+use super::outgoing::{OwnBatch, StoreMessages};
 use super::pending::PendingCalls;
-use super::position::Position;
-use super::readers::OrderedEvents;
-use super::reads::Reader;
 use super::rights::{self, Rights};
 use super::round_trips::RoundTripMeter;
-use super::sequence::{self, Numbers};
 use super::snapshot_transfer::core_id;
-use super::snapshot_writer::{Saved, SnapshotWriter};
+use super::storage::Storage;
+use super::transmitter::Transmitter;
 use super::wal_writer::WalWriter;
 use super::{OrderedError, OrderedStatus, Registry};
-use spinglass_node::delivery::counter_header::{count_of, with_count};
-use spinglass_node::delivery::event::Event;
 use spinglass_node::delivery::subscription::Subscription;
-use spinglass_node::env::{self, Instant, Sleep};
+use spinglass_node::env::{Instant, WakeTimer};
 use spinglass_node::pubsub::topic::TopicHandle;
 
 /// How long the first delivery waits for a state machine or a reader.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
 
-/// The name of the header in which the leader of a group with a gate sends the time of its clock.
-const CLOCK: &str = "order.clock";
-
-/// The outcome of a publish: the committed message's position and the state machine's result, or an
-/// error.
-pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
-
-/// A request from an `Ordered` handle to its group's task.
-pub(super) enum Command {
-    /// Publishes a message to the ordered group, and replies once it commits or fails. A group with
-    /// a gate does not confirm it after the deadline.
-    Publish(Bytes, Option<Deadline>, oneshot::Sender<Committed>),
-    /// Performs a read barrier: confirms that the local state machine is up to date, without
-    /// appending a log entry.
-    Read(Reader),
-    /// Attaches this state machine unless one is already attached, and replies whether it did.
-    Attach(Box<dyn Application>, oneshot::Sender<bool>),
-    /// Creates a subscription to the group's future messages and membership changes.
-    Subscribe(oneshot::Sender<OrderedEvents>),
-    /// Sets the member profiles used to choose voting replicas, and replies with their log
-    /// replication progress.
-    Place(BTreeMap<spinglass_order::MemberId, Profile>, oneshot::Sender<Progress>),
-    /// Asks which members survive a lost quorum, without changing anything. Starts a new survey if
-    /// `is_new`, or else repeats the current one.
-    Survey { is_new: bool, answer: oneshot::Sender<Result<(), OrderedError>> },
-    /// Asks the surviving members to vote for recovering the group from a lost quorum.
-    Recall(oneshot::Sender<Result<(), OrderedError>>),
-    /// Re-creates the group from the surviving members after a lost quorum.
-    Recover(oneshot::Sender<Result<(), OrderedError>>),
-    /// Leaves the group even if handles to it still exist. A member with a write-ahead log only
-    /// stops, and stays in the membership.
-    Leave,
-    /// Leaves the membership even if this member has a write-ahead log. A group's last member only
-    /// stops, and stays listed.
-    Resign,
-    /// Stops the ordered group's task immediately, as if the process had crashed.
-    Stop,
-    /// Applies all log entries to the state machine, even uncommitted ones, and then stops the
-    /// group's task.
-    Salvage,
-}
-
-/// The group task's ends of the command and status channels that connect it to its `Ordered`
-/// handles.
+/// The task's ends of the channels that connect it to its `Ordered` handles.
 pub(super) struct Channels {
-    pub(super) commands: mpsc::Receiver<Command>,
-    /// The channel for urgent commands, which bypass the published messages that queue up while the
-    /// group is paused.
-    pub(super) urgent: mpsc::Receiver<Command>,
+    pub(super) commands: Commands,
     pub(super) status: watch::Sender<OrderedStatus>,
 }
 
@@ -118,22 +59,6 @@ pub(super) struct JoinOptions {
     pub(super) founds_now: bool,
 }
 
-/// A subscription to one of an ordered group's topics, with the events received but not yet
-/// processed.
-#[derive(Debug)]
-struct ControlTopic {
-    subscription: Subscription,
-    events: VecDeque<Event>,
-}
-
-impl ControlTopic {
-    /// Moves the subscription's pending events into the buffer. Returns whether there are any, or
-    /// the subscription has closed.
-    fn poll(&mut self, cx: &mut Context<'_>) -> bool {
-        self.subscription.poll_batch(&mut self.events, cx).is_ready()
-    }
-}
-
 /// The event loop of a member of an ordered group.
 pub(super) struct Task {
     engine: Engine,
@@ -141,37 +66,18 @@ pub(super) struct Task {
     rights: Rights,
     meter: RoundTripMeter,
     start: Instant,
-    group: TopicHandle,
-    addressees: Addressees,
+    transmitter: Transmitter,
     calls: Calls,
-    /// The subscriptions to the group's payload topic, its log topic, and this member's own control
-    /// topic, in that order.
-    lines: [ControlTopic; 3],
-    commands: mpsc::Receiver<Command>,
-    urgent: mpsc::Receiver<Command>,
-    /// The commands from handles to process in the current event-loop iteration.
-    called: Vec<Command>,
+    incoming: Incoming,
+    commands: Commands,
     status: watch::Sender<OrderedStatus>,
     consumers: Consumers,
     /// A delivery held until a state machine is attached, with its deadline. A persistent group has
     /// no deadline, since it must not lose its state.
     held: Option<(Step, Option<Duration>)>,
-    disk: Option<WalWriter>,
-    /// The number of the latest log record that became durable since the last event-loop iteration.
-    stored: Option<u64>,
-    saving: SnapshotWriter,
-    /// A snapshot that a background thread finished serializing since the last event-loop
-    /// iteration.
-    saved: Option<Saved>,
-    numbers: Numbers,
-    outgoing: Outgoing,
-    last_heartbeat: Bytes,
+    storage: Storage,
     pending: PendingCalls,
-    pacing: SnapshotPacing,
-    /// When the next snapshot chunk may be sent.
-    retry: Option<Duration>,
-    alarm: Sleep,
-    alarm_at: Option<Duration>,
+    timer: WakeTimer,
     departure: Departure,
     is_stopped: bool,
     /// Whether this member was paused when it was removed from the group, so that `Resumed` must be
@@ -185,13 +91,12 @@ impl Task {
         engine: Engine,
         options: JoinOptions,
         topics: Topics,
-        Channels { commands, urgent, status }: Channels,
+        Channels { commands, status }: Channels,
         application: Option<Box<dyn Application>>,
         registry: Registry,
         disk: Option<WalWriter>,
     ) -> Self {
         let Topics { group, log, subscriptions } = topics;
-        let line = |subscription| ControlTopic { subscription, events: VecDeque::new() };
         let pending = PendingCalls::new(is_wide(engine.member().protocol().settings()));
         let calls = Calls::new(&log, core_id(engine.member().protocol().own()));
         Self {
@@ -201,27 +106,15 @@ impl Task {
             rights: Rights::default(),
             meter: RoundTripMeter::default(),
             start: Instant::now(),
-            group,
-            addressees: Addressees::new(&log),
-            lines: subscriptions.map(line),
+            transmitter: Transmitter::new(group, &log),
+            incoming: Incoming::new(subscriptions),
             commands,
-            urgent,
-            called: Vec::new(),
             status,
             consumers: Consumers::new(application),
             held: None,
-            disk,
-            stored: None,
-            saving: SnapshotWriter::default(),
-            saved: None,
-            numbers: Numbers::default(),
-            outgoing: Outgoing::default(),
-            last_heartbeat: Bytes::new(),
+            storage: Storage::new(disk),
             pending,
-            pacing: SnapshotPacing::default(),
-            retry: None,
-            alarm: env::sleep(Duration::ZERO),
-            alarm_at: None,
+            timer: WakeTimer::default(),
             departure: Departure::default(),
             is_stopped: false,
             was_paused: false,
@@ -240,10 +133,8 @@ impl Task {
             self.learn_round_trips().await;
         }
         self.status.send_modify(|status| status.is_member = false);
-        if let Some(disk) = self.disk {
-            disk.finish().await;
-        }
-        self.registry.leave(self.group.topic(), self.engine.end());
+        self.storage.finish().await;
+        self.registry.leave(self.transmitter.group().topic(), self.engine.end());
     }
 
     fn now(&self) -> Duration {
@@ -253,16 +144,14 @@ impl Task {
     /// Looks up the permissions of this member and of the senders of pending control messages under
     /// the access rules.
     async fn learn_rights(&mut self) {
-        let [_, log, own] = &self.lines;
-        let senders = log.events.iter().chain(&own.events).filter_map(sender_of);
         let own = core_id(self.engine.member().protocol().own());
-        self.rights.learn(&self.group, senders.chain([own])).await;
+        self.rights.learn(self.transmitter.group(), self.incoming.senders().chain([own])).await;
         self.engine.set_rights(self.now(), spinglass_order::MemberId(own.0), self.rights.of(own));
     }
 
     async fn learn_round_trips(&mut self) {
         let (now, protocol) = (self.now(), self.engine.member().protocol());
-        if let Some(reading) = self.meter.read(now, protocol, &self.group).await {
+        if let Some(reading) = self.meter.read(now, protocol, self.transmitter.group()).await {
             self.engine.set_paths(reading);
         }
     }
@@ -290,58 +179,27 @@ impl Task {
     // --- waiting
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<()> {
-        let [_, log, own] = &mut self.lines;
-        let mut is_ready = log.poll(cx) | own.poll(cx) | self.calls.poll(cx);
-        if !self.departure.has_begun() && self.pending.has_capacity() && !self.outgoing.is_full() {
-            is_ready |= self.poll_call(cx);
-        }
-        if let Poll::Ready(Some(command)) = self.urgent.poll_recv(cx) {
-            self.called.push(command);
-            is_ready = true;
-        }
-        is_ready |= self.outgoing.poll_space(cx);
-        if let Some(disk) = &mut self.disk
-            && let Poll::Ready(stored) = disk.poll_stored(cx)
+        let mut is_ready = self.incoming.poll_control(cx) | self.calls.poll(cx);
+        if !self.departure.has_begun() && self.pending.has_capacity() && !self.transmitter.is_full()
         {
-            self.stored = Some(stored);
-            is_ready = true;
+            is_ready |= self.commands.poll_ordinary(self.transmitter.is_empty(), cx);
         }
-        self.saved = self.saving.poll(cx);
-        is_ready = is_ready || self.saved.is_some() || self.poll_alarm(cx);
+        is_ready |= self.commands.poll_urgent(cx);
+        is_ready |= self.transmitter.poll_space(cx);
+        is_ready |= self.storage.poll(cx);
+        is_ready = is_ready || self.poll_timer(cx);
         // A turn for many messages at once costs a busy group less.
         if is_ready || !self.engine.can_wait() {
-            let [payload, ..] = &mut self.lines;
-            is_ready |= payload.poll(cx);
+            is_ready |= self.incoming.poll_payloads(cx);
         }
         if is_ready { Poll::Ready(()) } else { Poll::Pending }
     }
 
-    /// Queues the next command from the handles, or `Leave` once all are dropped and all messages
-    /// are sent. Returns whether it queued one.
-    fn poll_call(&mut self, cx: &mut Context<'_>) -> bool {
-        match self.commands.poll_recv(cx) {
-            Poll::Ready(Some(command)) => self.called.push(command),
-            // The last messages are sent first.
-            Poll::Ready(None) if !self.outgoing.is_empty() => return false,
-            Poll::Ready(None) => self.called.push(Command::Leave),
-            Poll::Pending => return false,
-        }
-        true
-    }
-
-    fn poll_alarm(&mut self, cx: &mut Context<'_>) -> bool {
+    fn poll_timer(&mut self, cx: &mut Context<'_>) -> bool {
         let attach = self.held.as_ref().and_then(|(_, until)| *until);
-        let due = [self.engine.poll_timeout(), self.leaves_at(), self.retry, attach];
-        let due = due.into_iter().flatten().min();
-        let Some(due) = due else { return false };
-        if due <= self.now() {
-            return true;
-        }
-        if self.alarm_at != Some(due) {
-            self.alarm_at = Some(due);
-            self.alarm.reset(self.start + due);
-        }
-        Pin::new(&mut self.alarm).poll(cx).is_ready()
+        let due = [self.engine.poll_timeout(), self.leaves_at(), self.transmitter.due(), attach];
+        let Some(due) = due.into_iter().flatten().min() else { return false };
+        due <= self.now() || self.timer.poll_until(self.start + due, cx)
     }
 
     // --- a turn
@@ -351,14 +209,16 @@ impl Task {
     fn turn(&mut self) -> bool {
         let now = self.now();
         self.departure.on_turn(now, self.engine.member().protocol());
-        if !self.receive(now) || self.leaves_at().is_some_and(|until| until <= now) {
+        self.incoming.receive(&mut self.engine, &self.rights, now);
+        self.calls.receive(&mut self.engine, now);
+        if self.incoming.is_closed() || self.leaves_at().is_some_and(|until| until <= now) {
             return false;
         }
-        while let Some(command) = self.called.pop() {
+        while let Some(command) = self.commands.next_polled() {
             self.on_command(now, command);
             // Calls that arrived together share a turn.
             while self.pending.has_capacity()
-                && let Ok(command) = self.commands.try_recv()
+                && let Some(command) = self.commands.next_waiting()
             {
                 self.on_command(now, command);
             }
@@ -366,20 +226,14 @@ impl Task {
         if self.is_stopped {
             return false;
         }
-        if let Some(stored) = self.stored.take() {
-            self.engine.input(now, Input::Stored(stored));
-        }
-        if let Some(saved) = self.saved.take() {
-            self.engine.snapshot_encoded(now, saved);
-        }
+        self.storage.report(&mut self.engine, now);
         self.engine.on_timeout(now);
-        if self.disk.as_ref().is_some_and(WalWriter::wants_new) {
+        if self.storage.wants_checkpoint() {
             // It is refused while this member has no state. The next turn asks again.
             self.engine.input(now, Input::Checkpoint);
         }
         let stays = self.carry_out(now);
-        let is_sending = self.outgoing.is_empty() && self.engine.is_sending_snapshot();
-        self.retry = is_sending.then(|| self.now() + over_topics::AGAIN_AFTER);
+        self.transmitter.schedule(&self.engine, self.start);
         self.publish_status();
         stays
     }
@@ -391,61 +245,13 @@ impl Task {
             let validity = self.validity(now);
             self.engine.confirm(now, |packets| self.pending.awaited(validity, packets));
             let stays = self.deliver(now);
-            if let Some(disk) = &mut self.disk {
-                while let Some(write) = self.engine.poll_write() {
-                    disk.write(write);
-                }
-            }
+            self.storage.write(&mut self.engine);
             let sent = self.send(now);
             if sent.is_empty() {
                 return stays;
             }
             self.engine.sent(now, sent);
         }
-    }
-
-    /// Passes received payloads, control messages and call results to the consensus engine. Returns
-    /// `false` if the node has stopped.
-    fn receive(&mut self, now: Duration) -> bool {
-        let [payload, log, own] = &mut self.lines;
-        let mut payloads = Vec::new();
-        for event in payload.events.drain(..) {
-            match event {
-                Event::Message(message) => {
-                    let sender = incarnation_of(&message);
-                    if let Some(header) = sequence::header_of(&message) {
-                        self.engine.on_header(now, sender, header);
-                    }
-                    self.numbers.take(sender, message, &mut payloads);
-                }
-                Event::MemberDown { id, incarnation, .. } => {
-                    let member = spinglass_order::MemberId(id.0);
-                    let peer =
-                        MemberIncarnation { member, incarnation: Incarnation(incarnation.0) };
-                    self.engine.input(now, Input::Down(peer));
-                }
-                // The next message's number shows what is missing.
-                _ => (),
-            }
-        }
-        if !payloads.is_empty() {
-            self.engine.on_payloads(now, payloads);
-        }
-        for event in log.events.drain(..).chain(own.events.drain(..)) {
-            if let Event::Message(message) = event
-                && self.engine.admit(&message)
-            {
-                let (from, right) =
-                    (incarnation_of(&message), self.rights.of(message.stream.sender));
-                let clock = count_of(&message, CLOCK);
-                self.engine.on_control(now, (from, right), message.payload);
-                if let Some(clock) = clock {
-                    self.engine.on_clock(now, from.member, clock);
-                }
-            }
-        }
-        self.calls.receive(&mut self.engine, now);
-        self.lines.iter().all(|line| !line.subscription.is_closed())
     }
 
     fn on_command(&mut self, now: Duration, command: Command) {
@@ -455,7 +261,7 @@ impl Task {
                 self.promote(now);
                 let number = self.engine.number();
                 self.pending.add(now, deadline, number, bytes.len(), answer);
-                self.outgoing.payload(number, bytes);
+                self.transmitter.queue_payload(number, bytes);
             }
             Command::Read(reader) => self.engine.read(reader),
             Command::Attach(application, answer) => {
@@ -470,7 +276,7 @@ impl Task {
             Command::Recall(answer) => self.recover(answer, |it| it.input(now, Input::Recall)),
             Command::Recover(answer) => self.recover(answer, |it| it.input(now, Input::Recover)),
             // A member with a file resumes from there at its next start.
-            Command::Leave if self.disk.is_some() => self.is_stopped = true,
+            Command::Leave if self.storage.is_durable() => self.is_stopped = true,
             Command::Resign if self.engine.member().protocol().latest().members.len() <= 1 => {
                 self.is_stopped = true;
             }
@@ -497,12 +303,12 @@ impl Task {
         step: impl FnOnce(&mut Engine) -> bool,
     ) {
         let step = |()| step(&mut self.engine).then_some(()).ok_or(OrderedError::NotLost);
-        let _ = answer.send(rights::may_recover(&self.group).and_then(step));
+        let _ = answer.send(rights::may_recover(self.transmitter.group()).and_then(step));
     }
 
     /// Installs a no-op state machine if none has been attached, so that delivery can proceed.
     fn read_only(&mut self) {
-        self.consumers.settle(self.disk.is_some());
+        self.consumers.settle(self.storage.is_durable());
     }
 
     /// Passes all pending messages, snapshots and membership changes to the application. Returns
@@ -510,7 +316,7 @@ impl Task {
     fn deliver(&mut self, now: Duration) -> bool {
         loop {
             let held = self.held.take();
-            let until = self.disk.is_none().then(|| now + ATTACH_TIME);
+            let until = (!self.storage.is_durable()).then(|| now + ATTACH_TIME);
             let next = || Some((self.engine.poll_step(now)?, until));
             let Some((step, until)) = held.or_else(next) else {
                 // A snapshot has replaced these messages, so their individual outcomes are unknown.
@@ -547,7 +353,7 @@ impl Task {
             }
             Step::LeftOut(packets) => self.pending.refuse(packets, &OrderedError::LeftOut),
             Step::View(view, generation) => {
-                self.addressees.retain(&view.members);
+                self.transmitter.on_view(&view.members);
                 let former = self.status.borrow().generation;
                 let is_other_group = former.number == generation.number && former != generation;
                 self.consumers.on_view(view, is_other_group, |view| {
@@ -562,7 +368,8 @@ impl Task {
                 }
             }
             Step::Save(at, position) => {
-                if let Some(saved) = self.saving.begin(at, position, self.consumers.application()) {
+                let application = self.consumers.application();
+                if let Some(saved) = self.storage.begin_snapshot(at, position, application) {
                     self.engine.snapshot_encoded(now, saved);
                 }
             }
@@ -610,72 +417,18 @@ impl Task {
     /// Returns the application messages that were sent.
     fn send(&mut self, now: Duration) -> Vec<OwnBatch> {
         self.calls.send(&mut self.engine);
-        // Large payloads are not urgent: heartbeats and votes would wait behind them. A large
-        // response lies between its announcement and its end.
-        let mut is_large = false;
-        while let Some((to, control)) = self.engine.poll_control() {
-            let is_bulk = match &control {
-                ControlMessage::Payload(.., bytes) => is_large || bytes.len() > LARGE_ANSWER_BYTES,
-                _ => is_large,
-            };
-            let draft = self.draft(&control);
-            let draft = self.mark_heartbeat(&control, draft);
-            match to {
-                To::All => self.outgoing.control(self.addressees.all(), draft),
-                To::One(peer) if is_bulk => {
-                    let group = self.addressees.one(core_id(peer)).clone();
-                    self.outgoing.part(&group, draft);
-                }
-                To::One(peer) => {
-                    let group = self.addressees.one(core_id(peer)).for_all();
-                    self.outgoing.control(&group, draft);
-                }
-            }
-            is_large = match control {
-                ControlMessage::Wait(..) => true,
-                ControlMessage::Payload(..) => is_large,
-                _ => false,
-            };
-        }
-        if self.outgoing.is_empty()
-            && self.engine.is_sending_snapshot()
-            && let Some(bytes) = self.pacing.next(now, self.group.shared().inbox.load())
-            && let Some((to, part)) = self.engine.poll_part(bytes)
-        {
-            // Snapshots are large, and not urgent.
-            let group = self.addressees.one(MemberId(to.0)).clone();
-            self.outgoing.part(&group, self.draft(&part));
-        }
+        self.transmitter.queue_control(&mut self.engine, self.start);
+        self.transmitter.queue_snapshot(&mut self.engine, self.start, now);
         let expiry = self.engine.header_expiry(now);
         let validity = self.validity(now);
         let withdraw = &mut |number| self.pending.withdraw(validity, number);
         let store = self.engine.gate().is_some().then_some(StoreMessages { expiry, withdraw });
-        self.outgoing.send(&self.group, store)
+        self.transmitter.send(store)
     }
 
     fn validity(&self, now: Duration) -> Validity {
         let from = self.start + now;
         Validity { from, until: from + self.engine.confirmation_lifetime() }
-    }
-
-    /// Marks an `Append` or an acknowledgment that repeats the last one of an idle group.
-    fn mark_heartbeat(&mut self, control: &ControlMessage, draft: Draft) -> Draft {
-        let protocol = self.engine.member().protocol();
-        let is_heartbeat = matches!(control, ControlMessage::Protocol(_, message, _)
-                if matches!(message.body, Body::Append(_) | Body::Held(_)))
-            && protocol.latest().at.index == protocol.committed()
-            && std::mem::replace(&mut self.last_heartbeat, draft.payload.clone()) == draft.payload;
-        if is_heartbeat { as_heartbeat(draft) } else { draft }
-    }
-
-    fn draft(&self, message: &ControlMessage) -> Draft {
-        let draft = message.encode().into();
-        let Some(gate) = self.engine.gate() else { return draft };
-        let draft = gate.stamp(draft);
-        match self.engine.clock(self.now()) {
-            Some(clock) => with_count(draft, CLOCK, clock),
-            None => draft,
-        }
     }
 
     fn publish_status(&self) {
@@ -696,16 +449,4 @@ impl Task {
             known != now
         });
     }
-}
-
-fn sender_of(event: &Event) -> Option<MemberId> {
-    let Event::Message(message) = event else { return None };
-    Some(message.stream.sender)
-}
-
-/// The incarnation of a message's sender.
-fn incarnation_of(message: &Message) -> MemberIncarnation {
-    let stream = &message.stream;
-    let member = spinglass_order::MemberId(stream.sender.0);
-    MemberIncarnation { member, incarnation: Incarnation(stream.incarnation.0) }
 }

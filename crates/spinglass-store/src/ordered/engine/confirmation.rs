@@ -166,7 +166,8 @@ impl Engine {
         &mut self,
         now: Duration,
         sender: MemberIncarnation,
-        (number, expiry): (u64, Option<u64>),
+        number: u64,
+        expiry: Option<u64>,
     ) {
         match expiry {
             Some(expiry) if self.confirmations.covers(expiry, now) => {

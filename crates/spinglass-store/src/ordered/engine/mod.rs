@@ -30,6 +30,7 @@ use super::payloads::{FETCHED_BYTES_MAX, HELD_BYTES_MAX, Payloads, Run};
 use super::position::Position;
 use super::reads::{Reader, Reads};
 use super::recovery::Survivors;
+use super::registry::Counters;
 use super::rights::Right;
 use super::round_trips::Reading;
 use super::snapshot_transfer::{Snapshots, core_id};
@@ -140,14 +141,15 @@ pub(super) enum Step {
 }
 
 impl Engine {
-    /// Creates the engine, restored from the write-ahead log `file` if given. The join `attempts`
-    /// and `next` message number continue from this incarnation's previous membership, if any.
+    /// Creates the engine, restored from the write-ahead log `file` if given. The counters
+    /// continue from this incarnation's previous membership, if any.
     pub(super) fn new(
-        (own, topic): (MemberIncarnation, [u8; 8]),
+        own: MemberIncarnation,
+        topic: [u8; 8],
         settings: Settings,
         signer: Arc<SigningKey>,
         seed: u64,
-        (attempts, next): (u32, u64),
+        before: Counters,
         file: Option<Content>,
     ) -> Self {
         let written = file.is_some().then(WalBuffer::default);
@@ -161,7 +163,7 @@ impl Engine {
         };
         let is_inside = member.protocol().is_inside();
         Self {
-            member: if is_inside { member } else { member.after(attempts) },
+            member: if is_inside { member } else { member.after(before.join_attempts) },
             own,
             topic,
             signer,
@@ -170,7 +172,7 @@ impl Engine {
             reads: Reads::new(seed),
             written,
             restored: restored.filter(|_| is_inside),
-            next,
+            next: before.next_message,
             position: Position::default(),
             paths: Reading::default(),
             missing: Missing::default(),
@@ -261,11 +263,12 @@ impl Engine {
 
     /// Consumes the engine, and returns the join attempt count and next message number with which
     /// this node must rejoin.
-    pub(super) fn end(self) -> (u32, u64) {
+    pub(super) fn end(self) -> Counters {
         let protocol = self.member.protocol();
         // The group may still count this attempt as a member. Unless it reads this member's file,
         // the next one lacks that log, so it must join as a new member.
-        (protocol.attempts().saturating_add(protocol.is_inside().into()), self.next)
+        let join_attempts = protocol.attempts().saturating_add(protocol.is_inside().into());
+        Counters { join_attempts, next_message: self.next }
     }
 
     /// The number of this member's first message that is uncommitted as of the last delivery.
@@ -387,10 +390,10 @@ impl Engine {
     pub(super) fn on_control(
         &mut self,
         now: Duration,
-        from: (MemberIncarnation, Option<Right>),
+        from: MemberIncarnation,
+        right: Option<Right>,
         bytes: Bytes,
     ) {
-        let (from, right) = from;
         self.set_rights(now, from.member, right);
         match ControlMessage::read(self.topic, from.member, bytes) {
             Some(ControlMessage::Protocol(_, message, _))
@@ -786,9 +789,16 @@ mod tests {
         let signer = Arc::new(SigningKey::from_seed([seed; 32]));
         let key = signer.public_key();
         let id = spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0);
-        let own =
-            (MemberIncarnation { member: MemberId(id.0), ..MemberIncarnation::default() }, [0; 8]);
-        let mut engine = Engine::new(own, Settings::lan(), signer, seed.into(), (0, 0), file);
+        let own = MemberIncarnation { member: MemberId(id.0), ..MemberIncarnation::default() };
+        let mut engine = Engine::new(
+            own,
+            [0; 8],
+            Settings::lan(),
+            signer,
+            seed.into(),
+            Counters::default(),
+            file,
+        );
         engine.join(Duration::ZERO, Join { founders: 2, ..Join::default() });
         engine
     }
@@ -807,8 +817,7 @@ mod tests {
                 pair[at].on_timeout(now);
                 while pair[at].poll_step(now).is_some() {}
                 for control in controls(&mut pair[at]).into_iter().filter(|_| tick < 500) {
-                    let from = (pair[at].own, None);
-                    pair[1 - at].on_control(now, from, control.encode());
+                    pair[1 - at].on_control(now, pair[at].own, None, control.encode());
                 }
             }
         }
@@ -820,7 +829,7 @@ mod tests {
         let ([mut leaver, other], now) = cut_pair();
         leaver.input(now, Input::Leave);
         let listed = other.member().protocol().latest().member(leaver.own).unwrap();
-        assert!(leaver.end().0 > listed.attempt);
+        assert!(leaver.end().join_attempts > listed.attempt);
     }
 
     /// Voters must check the permission to recover, since the requester may be a modified program
@@ -836,11 +845,7 @@ mod tests {
             _ => false,
         };
         for recovers in [false, true] {
-            asked.on_control(
-                now,
-                (asker.own, Some(Right { keeps: true, recovers })),
-                claim.clone(),
-            );
+            asked.on_control(now, asker.own, Some(Right { keeps: true, recovers }), claim.clone());
             assert_eq!(controls(asked).iter().any(is_vote), recovers);
         }
     }
@@ -863,7 +868,7 @@ mod tests {
     fn forward(from: &mut Engine, to: &mut Engine, now: Duration) {
         sync(from, now);
         for control in controls(from) {
-            to.on_control(now, (from.own, None), control.encode());
+            to.on_control(now, from.own, None, control.encode());
         }
     }
 
@@ -906,9 +911,9 @@ mod tests {
         refuse_calls(&mut asker, now);
         let request = controls(&mut asker).into_iter().find(is_request).unwrap().encode();
         controls(&mut holder);
-        holder.on_control(now, (asker.own, None), request);
+        holder.on_control(now, asker.own, None, request);
         for control in controls(&mut holder).into_iter().take_while(|it| !is_payload(it)) {
-            asker.on_control(now, (sender, None), control.encode());
+            asker.on_control(now, sender, None, control.encode());
         }
         for (seconds, is_repeated) in [(5, false), (9, true)] {
             let now = now + Duration::from_secs(seconds);
@@ -952,8 +957,9 @@ mod tests {
     #[test]
     fn a_member_that_has_not_joined_buffers_no_payloads_for_its_write_ahead_log() {
         let signer = Arc::new(SigningKey::from_seed([1; 32]));
-        let (own, file) = ((MemberIncarnation::default(), [0; 8]), read(&Bytes::new()).unwrap());
-        let mut engine = Engine::new(own, Settings::lan(), signer, 1, (0, 0), Some(file));
+        let (own, file) = (MemberIncarnation::default(), read(&Bytes::new()).unwrap());
+        let mut engine =
+            Engine::new(own, [0; 8], Settings::lan(), signer, 1, Counters::default(), Some(file));
         let sender =
             MemberIncarnation { member: MemberId([2; 16]), ..MemberIncarnation::default() };
         let messages = vec![Bytes::from(vec![7; 1000])];

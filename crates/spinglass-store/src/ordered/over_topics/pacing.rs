@@ -21,7 +21,7 @@ pub(crate) struct SnapshotPacing(Duration);
 
 impl SnapshotPacing {
     /// The size of the chunk that may be sent now, given the queue's length and its limit `most`.
-    pub(crate) fn next(&mut self, now: Duration, (waiting, most): (usize, usize)) -> Option<usize> {
+    pub(crate) fn next(&mut self, now: Duration, waiting: usize, most: usize) -> Option<usize> {
         let share = (most / SHARES).clamp(1, PART_BYTES);
         let free = most.saturating_sub(waiting + 2 * (most / SHARES));
         let is_starved = waiting > most - most / SHARES && now >= self.0 + STARVES_AFTER;
@@ -40,7 +40,7 @@ mod tests {
     #[test]
     fn snapshot_chunks_leave_send_queue_space_for_other_traffic_but_are_not_starved() {
         let mut pacing = SnapshotPacing::default();
-        let mut next = |ms, waiting, most| pacing.next(Duration::from_millis(ms), (waiting, most));
+        let mut next = |ms, waiting, most| pacing.next(Duration::from_millis(ms), waiting, most);
         assert_eq!(next(100, 0, 64_000), Some(48_000));
         assert_eq!(next(101, 40_000, 64_000), Some(8_000));
         assert_eq!(next(200, 48_000, 64_000), None, "these may be its own parts");
