@@ -188,7 +188,7 @@ pub struct MissingInfo {
 }
 
 impl MissingInfo {
-    fn new((member, error): (Responder, RpcError)) -> Self {
+    fn new(member: Responder, error: RpcError) -> Self {
         let error = Error::from(error);
         let code = match error.kind() {
             ErrorKind::NoResponders => "no_responders",
@@ -226,7 +226,11 @@ impl From<Replies> for RepliesInfo {
         Self {
             complete: all.missing.is_empty() && !all.is_partial,
             replies: all.replies.into_iter().map(ReplyInfo::from).collect(),
-            missing: all.missing.into_iter().map(MissingInfo::new).collect(),
+            missing: all
+                .missing
+                .into_iter()
+                .map(|(member, error)| MissingInfo::new(member, error))
+                .collect(),
         }
     }
 }

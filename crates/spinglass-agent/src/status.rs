@@ -84,7 +84,7 @@ impl Agent {
                     path.rtt = None;
                 }
                 paths.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
-                return Ok(paths.into_iter().map(PathInfo::from).collect());
+                return Ok(paths.iter().map(|(zone, stats)| PathInfo::new(zone, stats)).collect());
             }
             sleep(PATHS_INTERVAL).await;
         }

@@ -101,12 +101,18 @@ impl Verdict {
     #[must_use]
     pub fn of(Observations { zones, failed, store, services, alarms }: Observations<'_>) -> Self {
         let mut reasons = Vec::from_iter(failed.and_then(failed_members));
-        reasons.extend(store.and_then(store_outage));
+        if let Some((availability, description)) = store {
+            reasons.extend(store_outage(availability, description));
+        }
         reasons.extend(services.into_iter().flatten().filter_map(unhealthy_service));
-        reasons.extend(services.zip(failed).into_iter().flat_map(lost_services));
+        if let (Some(services), Some(failed)) = (services, failed) {
+            reasons.extend(lost_services(services, failed));
+        }
         reasons.extend(alarms.into_iter().flatten().map(Reason::from));
         reasons.extend(faults_elsewhere(zones, failed.map_or(0, <[_]>::len)).into_iter().flatten());
-        reasons.extend(store.and_then(store_obstacle));
+        if let Some((availability, description)) = store {
+            reasons.extend(store_obstacle(availability, description));
+        }
         let parts = [
             ("failed members", failed.is_none()),
             ("the store", store.is_none()),
@@ -158,7 +164,7 @@ fn failed_members(failed: &[FailedMachineInfo]) -> Option<Reason> {
 }
 
 /// The services that only failed machines have offered. The catalogue no longer lists them.
-fn lost_services((services, failed): (&[ServiceInfo], &[FailedMachineInfo])) -> Vec<Reason> {
+fn lost_services(services: &[ServiceInfo], failed: &[FailedMachineInfo]) -> Vec<Reason> {
     let mut lost = BTreeMap::<_, BTreeSet<_>>::new();
     for machine in failed {
         let list = machine.attributes.get(SERVICES_ATTRIBUTE).and_then(Json::as_str);
@@ -185,14 +191,14 @@ fn lost_services((services, failed): (&[ServiceInfo], &[FailedMachineInfo])) -> 
 const NOT_CREATED: [Availability; 2] =
     [Availability::NoPeers, Availability::TooFewAgents { seen: 0, expected: 0 }];
 
-fn store_obstacle((availability, description): (&str, &str)) -> Option<Reason> {
+fn store_obstacle(availability: &str, description: &str) -> Option<Reason> {
     NOT_CREATED.iter().any(|it| it.name() == availability).then(|| Reason {
         name: Some(availability.into()),
         ..Reason::degraded("store", "no store can be created now".into(), description)
     })
 }
 
-fn store_outage((availability, description): (&str, &str)) -> Option<Reason> {
+fn store_outage(availability: &str, description: &str) -> Option<Reason> {
     let harmless = [Availability::Available, Availability::Unused, Availability::Denied];
     harmless.iter().chain(&NOT_CREATED).all(|it| it.name() != availability).then(|| Reason {
         status: Level::Failing,

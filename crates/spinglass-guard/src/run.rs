@@ -103,7 +103,8 @@ struct Guard<Link> {
 /// replaces the first one's firewall table.
 pub async fn run<Link: AgentLink, Attempt>(
     config: Arc<Config>,
-    (link, ack): (Link, GuardAck),
+    link: Link,
+    ack: GuardAck,
     reconnect: impl Fn() -> Attempt,
     mut pardons: mpsc::Receiver<PardonRequest>,
 ) -> Result<Infallible>

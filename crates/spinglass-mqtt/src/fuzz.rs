@@ -148,7 +148,7 @@ fn exchange(state: &mut State, operation: u8, agent: u64, client: u64, body: &[u
             let login =
                 Connect { id: agent.to_string(), rights: Rights::all(), ..Connect::default() };
             if kind == 4 {
-                state.import((client, 1), Answer { copy, may_publish });
+                state.import(client, 1, Answer { copy, may_publish });
             } else if let Some(search) = state.begin_search(&login) {
                 state.finish_search(search, &login, vec![Answer { copy, may_publish }], true);
             }

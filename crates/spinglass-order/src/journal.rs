@@ -248,7 +248,8 @@ impl Journal {
     /// membership.
     pub(crate) fn start(
         &mut self,
-        (member, attempt): (MemberIncarnation, u32),
+        member: MemberIncarnation,
+        attempt: u32,
         promise: HardState,
         roster: Roster,
         out: &mut Outbox,
@@ -344,8 +345,13 @@ mod tests {
     /// A journal with a start and some entries, and the bytes of its records.
     fn written() -> (Journal, Vec<Vec<u8>>) {
         let (mut journal, mut out) = (Journal::new(Keep::Log), Outbox::default());
-        let identity = (MemberIncarnation::default(), 0);
-        journal.start(identity, HardState::default(), Roster::default(), &mut out);
+        journal.start(
+            MemberIncarnation::default(),
+            0,
+            HardState::default(),
+            Roster::default(),
+            &mut out,
+        );
         journal.entries(slice(0, 5), &mut out);
         journal.ready(Index(5), &mut out);
         journal.on_stored(2);

@@ -310,7 +310,7 @@ impl Member {
         let serve = async {
             let variables = self.variables(term, None);
             let promote =
-                self.watchdog.start((0, term.0), &pack.promote, &variables, PROMOTE_TIMEOUT);
+                self.watchdog.start(0, term.0, &pack.promote, &variables, PROMOTE_TIMEOUT);
             match self.logged(&pack.promote, promote.await) {
                 Ok(()) => self.clear_alarm(),
                 Err(failure @ Failure::Failed(_)) => {
@@ -376,7 +376,7 @@ impl Member {
     async fn demote(&self, term: Position) -> bool {
         let Player { name, pack, .. } = &self.player;
         self.undemoted.send_replace(Some(term));
-        let demoted = self.watchdog.stop((0, term.0), &self.variables(term, None)).await;
+        let demoted = self.watchdog.stop(0, term.0, &self.variables(term, None)).await;
         let Err(failure) = self.logged(&pack.demote, demoted) else {
             self.clear_alarm();
             return true;

@@ -55,10 +55,11 @@ impl Moves {
             ("FROM", from.map(|it| it.ip().to_string()).unwrap_or_default()),
             ("FROM_PORT", from.map(|it| it.port().to_string()).unwrap_or_default()),
         ];
-        let slot = (partition, number);
         let ran = match (step, watchdog) {
-            (Step::Own, Some(watchdog)) => watchdog.start(slot, command, &variables, within).await,
-            (Step::Release, Some(watchdog)) => watchdog.stop(slot, &variables).await,
+            (Step::Own, Some(watchdog)) => {
+                watchdog.start(partition, number, command, &variables, within).await
+            }
+            (Step::Release, Some(watchdog)) => watchdog.stop(partition, number, &variables).await,
             _ => hook::run(command, Stdio::null(), &variables, within).await,
         };
         ran.map_err(|failure| format!("the hook `{name}` {failure}"))

@@ -133,7 +133,7 @@ impl Registry {
             });
         }
         committed?;
-        let own = self.0.state().reconciler.instances().get_key_value(&key).map(describe);
+        let own = self.0.state().reconciler.instances().get(&key).map(|it| describe(&key, it));
         own.ok_or(RegistryError::Nothing(key.0))
     }
 
@@ -218,7 +218,7 @@ impl Registry {
     /// Lists the service instances registered at this agent, with their health.
     #[must_use]
     pub fn own(&self) -> Vec<LocalServiceInfo> {
-        self.0.state().reconciler.instances().iter().map(describe).collect()
+        self.0.state().reconciler.instances().iter().map(|(key, it)| describe(key, it)).collect()
     }
 
     /// Demotes primaries and releases partitions before the agent ends, for others to take. The
@@ -277,7 +277,8 @@ impl Registry {
     }
 }
 
-fn describe(((name, port), instance): (&Key, &Instance)) -> LocalServiceInfo {
+fn describe(key: &Key, instance: &Instance) -> LocalServiceInfo {
+    let (name, port) = key;
     let Target { declaration, health, reason } = instance.target();
     LocalServiceInfo {
         name: name.clone(),

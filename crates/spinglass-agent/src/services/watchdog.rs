@@ -114,7 +114,8 @@ impl Watchdog {
     /// guards the slot even if the hook fails.
     pub(super) async fn start(
         &self,
-        (slot, term): (u16, u64),
+        slot: u16,
+        term: u64,
         command: &str,
         variables: &[(&str, String)],
         timeout: Duration,
@@ -131,7 +132,8 @@ impl Watchdog {
     /// watchdog stops guarding that slot.
     pub(super) async fn stop(
         &self,
-        (slot, term): (u16, u64),
+        slot: u16,
+        term: u64,
         variables: &[(&str, String)],
     ) -> Result<(), Failure> {
         // The hook goes on even if this agent freezes, so the watchdog can wait for it.
@@ -315,12 +317,12 @@ mod tests {
             watchdog
         };
         let first = new();
-        first.start((2, 20), "true", &[], HANG_LIMIT).await.unwrap();
-        first.start((5, 50), "true", &[], HANG_LIMIT).await.unwrap();
-        first.stop((2, 21), &[("PARTITION", "2".into()), ("TERM", "21".into())]).await.unwrap();
+        first.start(2, 20, "true", &[], HANG_LIMIT).await.unwrap();
+        first.start(5, 50, "true", &[], HANG_LIMIT).await.unwrap();
+        first.stop(2, 21, &[("PARTITION", "2".into()), ("TERM", "21".into())]).await.unwrap();
         drop(first);
         let second = new();
-        second.start((5, 51), &log.append("start"), &[], HANG_LIMIT).await.unwrap();
+        second.start(5, 51, &log.append("start"), &[], HANG_LIMIT).await.unwrap();
         second.deactivate(5);
         assert_eq!(log.lines(), ["stop 2 21", "stop 5 50", "start"]);
     }
@@ -330,7 +332,7 @@ mod tests {
         let log = Log::new("lease");
         let watchdog = Watchdog::new("a", &log.append("stop"), Slots::Primary, Vec::new());
         assert!(watchdog.extend(Instant::now() + Duration::from_secs(2)));
-        let started = watchdog.start((0, 1), "sleep 600", &[], HANG_LIMIT).await;
+        let started = watchdog.start(0, 1, "sleep 600", &[], HANG_LIMIT).await;
         assert!(matches!(started, Err(Failure::Failed(why)) if why.contains("SIGKILL")));
         wait_until("the stop hook runs", async || !log.lines().is_empty()).await;
         assert!(!watchdog.extend(Instant::now() + HANG_LIMIT));

@@ -30,8 +30,8 @@ pub struct PathInfo {
     pub inbound_loss: Option<f64>,
 }
 
-impl From<(ZonePath, PathStats)> for PathInfo {
-    fn from((zone, stats): (ZonePath, PathStats)) -> Self {
+impl PathInfo {
+    pub(crate) fn new(zone: &ZonePath, stats: &PathStats) -> Self {
         Self {
             zone: zone.as_str().into(),
             rtt: stats.rtt.map(|rtt| rtt.smoothed().as_secs_f64()),

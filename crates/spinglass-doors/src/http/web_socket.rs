@@ -114,7 +114,7 @@ pub(super) async fn web_socket(
         });
         let events = stream::iter(first).chain(events.flatten());
         let shared = Shared::new(TIMEOUTS, budget);
-        serve_connection(socket, (events.boxed(), form), publisher, &shared).await;
+        serve_connection(socket, events.boxed(), form, publisher, &shared).await;
         drop(permit);
     };
     tokio::spawn(api.until_closed(task));
@@ -199,7 +199,8 @@ struct Closing(CloseCode, String);
 /// either side closes the connection.
 async fn serve_connection<S>(
     socket: WebSocketStream<S>,
-    (events, form): (BoxStream<'_, Update>, Form),
+    events: BoxStream<'_, Update>,
+    form: Form,
     publisher: Result<Publisher, Problem>,
     shared: &Shared,
 ) where
@@ -369,8 +370,8 @@ mod tests {
             let publisher = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
             theirs.write_all(sent).await.unwrap();
             let mut output = Vec::new();
-            let quiet = (stream::pending().boxed(), Form::Plain);
-            serve_connection(socket, quiet, publisher, &shared).await;
+            serve_connection(socket, stream::pending().boxed(), Form::Plain, publisher, &shared)
+                .await;
             theirs.read_to_end(&mut output).await.unwrap();
             assert_eq!((output[0], &output[2..4]), (0x88, &code.to_be_bytes()[..]), "{output:?}");
             let text = String::from_utf8_lossy(&output[4..]);
@@ -387,10 +388,12 @@ mod tests {
         let timeouts = Timeouts { ping_every: ms(20), silence_max: ms(200) };
         let shared = Shared::new(timeouts, Budget::default());
         let publisher = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
-        let quiet = (stream::pending().boxed(), Form::Plain);
         let mut output = Vec::new();
         let read = theirs.read_to_end(&mut output);
-        let (_, read) = tokio::join!(serve_connection(socket, quiet, publisher, &shared), read);
+        let (_, read) = tokio::join!(
+            serve_connection(socket, stream::pending().boxed(), Form::Plain, publisher, &shared),
+            read
+        );
         read.unwrap();
         assert!(output.starts_with(&[0x89, 0]), "a ping, without a word: {output:?}");
         let closing = b"no ping was answered";

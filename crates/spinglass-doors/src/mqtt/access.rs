@@ -84,7 +84,8 @@ impl Grant {
     /// returns its authorization.
     pub(super) async fn request(
         mut access: watch::Receiver<Access>,
-        (listener, is_tls): (Encryption, bool),
+        listener: Encryption,
+        is_tls: bool,
         credentials: Credentials,
         workers: &Workers,
     ) -> Result<Self, Fault> {

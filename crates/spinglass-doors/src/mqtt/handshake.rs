@@ -117,9 +117,8 @@ impl Handshake<'_> {
             certified_name: transport.certified_name.take(),
             is_foreign_page: transport.is_foreign_page,
         };
-        let encryption = (self.encryption, transport.is_tls());
-        let grant =
-            Grant::request(options.access.clone(), encryption, credentials, workers).await?;
+        let (access, is_tls) = (options.access.clone(), transport.is_tls());
+        let grant = Grant::request(access, self.encryption, is_tls, credentials, workers).await?;
         let slot = self.server.take_slot()?;
         (connect.user, connect.rights) = grant.identity();
         connect.address = Some(self.address);

@@ -65,8 +65,9 @@ pub(super) async fn run(options: &Options, format: Format) -> Result<Verdict> {
         for size in &options.size {
             for datagram in &options.datagram {
                 for sender in &options.sender {
-                    let group = (&testbed, *size, *datagram);
-                    let row = measure_row(group, *sender, &spread, options, format).await?;
+                    let row =
+                        measure_row(&testbed, *size, *datagram, *sender, &spread, options, format)
+                            .await?;
                     format.say(&describe(&row));
                     rows.push(row);
                 }
@@ -78,7 +79,9 @@ pub(super) async fn run(options: &Options, format: Format) -> Result<Verdict> {
 }
 
 async fn measure_row(
-    (testbed, size, datagram): (&Testbed, usize, Datagram),
+    testbed: &Testbed,
+    size: usize,
+    datagram: Datagram,
     sender: Sender,
     spread: &Spread,
     options: &Options,

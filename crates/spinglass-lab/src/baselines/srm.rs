@@ -142,8 +142,8 @@ impl Srm {
             delivered: 0,
             wanted: BTreeMap::new(),
             answers: BTreeMap::new(),
-            requests: Pace::new(adaptive, (2.0, 2.0), (2.0, size)),
-            repairs: Pace::new(adaptive, (d, d), (size.log10(), size)),
+            requests: Pace::new(adaptive, 2.0, 2.0, size),
+            repairs: Pace::new(adaptive, d, size.log10(), size),
             backoff_factor: if adaptive { 3.0 } else { 2.0 },
         }
     }
@@ -293,8 +293,9 @@ struct Pace {
 }
 
 impl Pace {
-    fn new(adaptive: bool, (c1, c2): (f64, f64), (c1_max, c2_max): (f64, f64)) -> Self {
-        Self { adaptive, c1, c2, c1_max, c2_max, duplicates: 0.0, delay: 0.0 }
+    /// Both parameters begin at `initial`.
+    fn new(adaptive: bool, initial: f64, c1_max: f64, c2_max: f64) -> Self {
+        Self { adaptive, c1: initial, c2: initial, c1_max, c2_max, duplicates: 0.0, delay: 0.0 }
     }
 
     /// Samples a timer delay uniformly between `c1` and `c1 + c2` times `distance`.

@@ -110,8 +110,10 @@ impl Host {
                         call.respond(page.to_bytes(), true);
                     }
                 }
-                Ok(Call::HandOver(revision, sessions)) if handovers.len() < HANDOVERS_MAX => {
-                    handovers.push(Arc::clone(&self).take_over(call, revision, sessions));
+                Ok(Call::HandOver((run, revision), sessions))
+                    if handovers.len() < HANDOVERS_MAX =>
+                {
+                    handovers.push(Arc::clone(&self).take_over(call, run, revision, sessions));
                 }
                 Ok(Call::HandOver(..) | Call::Fetch(_) | Call::Chunk(..)) | Err(_) => (),
             }

@@ -94,7 +94,8 @@ impl Host {
     pub(super) async fn take_over(
         self: Arc<Self>,
         call: IncomingCall,
-        (run, revision): (Stamp, u64),
+        run: Stamp,
+        revision: u64,
         mut sessions: Vec<(ClientKey, Stamp)>,
     ) {
         sessions.truncate(if self.lock().own.is_stopping { 0 } else { BATCH_MAX });
@@ -110,9 +111,9 @@ impl Host {
         }
         let copy = |(client, connection): (ClientKey, Stamp)| {
             // The smallest step, so that a connection of the client anywhere is later.
-            let session = (client, connection.saturating_add(1));
-            host.with_copy(agent, session, move |state, answer| {
-                state.import(session, answer).then_some(client)
+            let epoch = connection.saturating_add(1);
+            host.with_copy(agent, client, epoch, move |state, answer| {
+                state.import(client, epoch, answer).then_some(client)
             })
         };
         let taken = join_all(sessions.into_iter().map(copy)).await;

@@ -128,7 +128,8 @@ impl Host {
     pub(super) async fn with_copy<T>(
         &self,
         agent: AgentId,
-        (client, before): (ClientKey, Stamp),
+        client: ClientKey,
+        before: Stamp,
         take: impl FnOnce(&mut State, Answer<'_>) -> Option<T>,
     ) -> Option<T> {
         let (copy, name) = self.call(agent, &Call::Copy(client, 0..before)).await?;
@@ -144,9 +145,10 @@ impl Host {
             self.searches.lock().retain(|_, (since, _)| since.elapsed() < SEARCH_MEMORY);
             let returns = self.lock().take_returns();
             let take_back = |(client, owner): (ClientKey, Owner)| async move {
-                let session = (client, owner.epoch.saturating_add(1));
-                let import = |state: &mut State, it: Answer<'_>| Some(state.import(session, it));
-                host.with_copy(owner.run.0, session, import).await;
+                let epoch = owner.epoch.saturating_add(1);
+                let import =
+                    |state: &mut State, it: Answer<'_>| Some(state.import(client, epoch, it));
+                host.with_copy(owner.run.0, client, epoch, import).await;
             };
             stream::iter(returns).for_each_concurrent(COPIES_MAX, take_back).await;
         }

@@ -288,7 +288,7 @@ impl State {
                     session.offer(queued, wall_ms, &mut self.reports);
                 }
                 if !matches.is_empty() {
-                    let held = self.hold_once(&envelope, (Some(id), author));
+                    let held = self.hold_once(&envelope, Some(id), author);
                     let queued = Queued::new(held, matches.iter().map(|it| it.1));
                     session.offer(queued, wall_ms, &mut self.reports);
                 }

@@ -220,7 +220,7 @@ impl State {
         }
         epoch = epoch.max(owner.map_or(0, |it| it.epoch.saturating_add(1)));
         let has_arrived = match (best, replica) {
-            (Some(best), _) => self.import((client, epoch), best),
+            (Some(best), _) => self.import(client, epoch, best),
             (None, Some(replica)) if own.is_none() && replica.is_rebuildable() => {
                 self.rebuild(client, epoch, login, replica);
                 true
@@ -244,7 +244,8 @@ impl State {
     /// is later. Returns whether an up-to-date copy is now here.
     pub(crate) fn import(
         &mut self,
-        (client, epoch): (ClientKey, Stamp),
+        client: ClientKey,
+        epoch: Stamp,
         Answer { copy, may_publish }: Answer<'_>,
     ) -> bool {
         let own = self.sessions.get(client).map(|it| (it.epoch, it.stamps.connected));

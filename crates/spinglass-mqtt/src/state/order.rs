@@ -103,7 +103,8 @@ impl Publishers {
     /// Whether one of the inherited messages that have `passed` overtakes a message.
     fn has_inherited_overtaker(
         &self,
-        (author, topic): (Author, &str),
+        author: Author,
+        topic: &str,
         clock: &Clock,
         has_passed: impl Fn(MessageId) -> bool,
     ) -> bool {
@@ -192,7 +193,7 @@ impl State {
     /// Records a message of another agent, and returns whether it is in order.
     pub(super) fn admit_message(&mut self, author: Author, topic: &str, id: MessageId) -> bool {
         let has_passed = |(run, sequence)| self.position(run) > sequence;
-        !self.order.publishers.has_inherited_overtaker((author, topic), &self.clock, has_passed)
+        !self.order.publishers.has_inherited_overtaker(author, topic, &self.clock, has_passed)
             && self.order.publishers.admit(author, topic, id, &self.clock)
     }
 
@@ -242,9 +243,9 @@ impl State {
                 && (overtaker(&seen).is_some()
                     || overtaker(&self.order.publishers).is_some_and(is_passed)
                     || held.author.is_some_and(|it| {
-                        let message = (it, &*held.message.topic);
                         self.order.publishers.has_inherited_overtaker(
-                            message,
+                            it,
+                            &held.message.topic,
                             &self.clock,
                             is_passed,
                         )

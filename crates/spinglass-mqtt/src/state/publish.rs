@@ -310,7 +310,7 @@ impl State {
             return;
         }
         let (held, wall_ms) = (
-            Held::with_author(envelope, (origin.id, origin.author), self.sessions.memory()),
+            Held::with_author(envelope, origin.id, origin.author, self.sessions.memory()),
             self.clock.wall_ms(),
         );
         // A client with overlapping subscriptions gets the message once.

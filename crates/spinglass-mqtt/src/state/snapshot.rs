@@ -321,7 +321,7 @@ impl State {
     pub(super) fn hold_saved(&mut self, envelope: &Envelope, id: Option<MessageId>) -> Arc<Held> {
         let Version { client, connection, .. } = envelope.version;
         let author = (connection > 0).then_some(Author { client, connection });
-        self.hold_once(envelope, (id, author))
+        self.hold_once(envelope, id, author)
     }
 
     /// Returns a shared `Held` for a message, reusing one with the same id, so that sessions
@@ -329,12 +329,13 @@ impl State {
     pub(super) fn hold_once(
         &mut self,
         envelope: &Envelope,
-        origin @ (id, author): (Option<MessageId>, Option<Author>),
+        id: Option<MessageId>,
+        author: Option<Author>,
     ) -> Arc<Held> {
         let known = id.and_then(|id| self.saved.loaded.get(&id)).and_then(Weak::upgrade);
         known.filter(|it| it.message == envelope.message && it.author == author).unwrap_or_else(
             || {
-                let held = Held::with_author(envelope, origin, self.sessions.memory());
+                let held = Held::with_author(envelope, id, author, self.sessions.memory());
                 self.saved.loaded.extend(id.map(|id| (id, Arc::downgrade(&held))));
                 held
             },

@@ -182,7 +182,7 @@ impl Protocol {
         if !self.journal.is_started() {
             after = self.replica.delivered().at.index;
             let (promise, roster) = (self.ballot.hard_state(), self.replica.delivered().clone());
-            self.journal.start((self.own, self.tenure.attempt()), promise, roster, out);
+            self.journal.start(self.own, self.tenure.attempt(), promise, roster, out);
         }
         while let Some(slice) = self.replica.log().slice(after, SLICE_MAX)
             && !slice.entries.is_empty()

@@ -72,7 +72,8 @@ impl Record {
         topic: &str,
         header: Header,
         key: &str,
-        (fields, payload): (&Row, &[u8]),
+        fields: &Row,
+        payload: &[u8],
         limits: &Limits,
     ) -> Result<Self, Malformed> {
         let mut bytes = header.version.to_be_bytes().to_vec();

@@ -296,7 +296,7 @@ impl Service {
         env::timeout(CALL_TIME_MAX, answer).await.unwrap_or(Err(CallError::Timeout))
     }
 
-    async fn fetch_inventory(self: Arc<Self>, (pattern, to, topic): (Pattern, MemberId, Arc<str>)) {
+    async fn fetch_inventory(self: Arc<Self>, pattern: Pattern, to: MemberId, topic: Arc<str>) {
         let hello = Message::Hello(pattern.clone());
         let answer = self.call(to, &topic, &hello).await;
         let _ = self.with(|State { replica, follows, .. }, now| {
@@ -412,8 +412,10 @@ impl Service {
                 let members = self.shared.inspect(CoreNode::near_demands).await?;
                 self.with(|state, now| state.follows.search(&members, now.ms)).ok()?;
             }
-            while let Some(call) = self.with(|state, _| state.follows.poll_call()).ok()? {
-                env::spawn(Arc::clone(self).fetch_inventory(call));
+            while let Some((pattern, to, topic)) =
+                self.with(|state, _| state.follows.poll_call()).ok()?
+            {
+                env::spawn(Arc::clone(self).fetch_inventory(pattern, to, topic));
             }
             let [kind, says, advice] = self.space.full_alarm;
             if is_full.ok()? {

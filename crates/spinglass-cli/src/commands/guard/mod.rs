@@ -180,7 +180,8 @@ pub(crate) async fn run(command: &GuardCommand, format: Format) -> Result<Verdic
 
 /// Connects to the agent, opens the guard's control socket, and runs the guard.
 async fn run_guard(config: Config, client: &Client) -> Result<Infallible> {
-    let (config, link) = (Arc::new(config), Link::open(client).await?);
+    let config = Arc::new(config);
+    let (link, ack) = Link::open(client).await?;
     let (pardon_sender, pardons) = mpsc::channel(PARDONS_MAX);
     let mut tasks = JoinSet::new();
     match Control::open(client).await {
@@ -196,7 +197,7 @@ async fn run_guard(config: Config, client: &Client) -> Result<Infallible> {
             Link::open(&client).await
         }
     };
-    spinglass_guard::run::run(config, link, reconnect, pardons).await
+    spinglass_guard::run::run(config, link, ack, reconnect, pardons).await
 }
 
 async fn bans(client: &Client) -> Result<Option<Vec<BanInfo>>> {

@@ -244,7 +244,8 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
         ServiceCommand::Drain { which: Which { name, client }, no_wait } => {
             let delay = drained(name, true, client).await?;
             if !no_wait {
-                partitions::wait_until_handed_over(named(name)?, client, format).await?;
+                let (name, port) = named(name)?;
+                partitions::wait_until_handed_over(name, port, client, format).await?;
                 format.say(&format!("draining; waiting {}", duration::shown(delay)));
                 tokio::time::sleep(delay).await;
             }

@@ -81,7 +81,8 @@ fn servers(plan: &AssignmentInfo) -> String {
 
 /// Waits until a drained service on this machine serves no partition.
 pub(super) async fn wait_until_handed_over(
-    (name, port): (String, Option<u16>),
+    name: String,
+    port: Option<u16>,
     client: &Client,
     format: Format,
 ) -> Result<()> {

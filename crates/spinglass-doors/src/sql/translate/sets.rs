@@ -130,9 +130,9 @@ impl Query {
         let may_replace = !self.refuses && matches!(self.part, Part::Columns | Part::Order);
         if may_replace
             && let Some(open) = after.first()
-            && let Some(around) = set(token, open)
+            && let Some((prefix, suffix)) = set(token, open)
             && let (inside, more) = group(after)
-            && let Some(number) = self.number(inside, around)
+            && let Some(number) = self.number(inside, prefix, suffix)
         {
             if let [.., schema, point] = out.as_slice()
                 && schema.is("pg_catalog")
@@ -176,7 +176,7 @@ impl Query {
 
     /// Registers a set-returning call as an argument of `pg_rows`, reusing an identical one, and
     /// returns its 1-based position. `None` beyond `LISTS_MAX`.
-    fn number(&mut self, arguments: &[Token], (before, after): (&str, &str)) -> Option<usize> {
+    fn number(&mut self, arguments: &[Token], before: &str, after: &str) -> Option<usize> {
         let said = [&[Token::word(before)], arguments].concat();
         if let Some(at) = self.arrays.iter().position(|(known, _)| *known == said) {
             return Some(at + 1);

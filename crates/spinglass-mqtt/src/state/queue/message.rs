@@ -29,12 +29,13 @@ pub(crate) struct Held {
 
 impl Held {
     pub(crate) fn new(envelope: &Envelope, id: Option<MessageId>, memory: &Account) -> Arc<Self> {
-        Self::with_author(envelope, (id, None), memory)
+        Self::with_author(envelope, id, None, memory)
     }
 
     pub(crate) fn with_author(
         envelope: &Envelope,
-        (id, author): (Option<MessageId>, Option<Author>),
+        id: Option<MessageId>,
+        author: Option<Author>,
         memory: &Account,
     ) -> Arc<Self> {
         let (message, bytes) = (Arc::clone(&envelope.message), envelope.message.bytes());

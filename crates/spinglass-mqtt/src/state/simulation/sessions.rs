@@ -66,10 +66,10 @@ impl World {
             let agents = self.process(at).state.successors();
             let Some(&to) = agents.get(attempt % agents.len().max(1)) else { break };
             for (client, connection) in self.process(at).state.sessions_to_hand_over() {
-                let answer = self.copy(to as usize, at as u64, (client, connection + 1));
+                let answer = self.copy(to as usize, at as u64, client, connection + 1);
                 if let Some((answer, it)) = answer.zip(self.machines[to as usize].process.as_mut())
                 {
-                    it.state.import((client, connection + 1), answer);
+                    it.state.import(client, connection + 1, answer);
                 }
             }
             self.run(100);
@@ -143,10 +143,10 @@ fn mqtt_session_import_drops_unverifiable_messages_from_an_unauthorized_agent() 
     world.publish(1, message("t", "genuine"));
     world.process(0).state.receive_native(message("t", "forged"));
     world.run(3_000);
-    let session = (link.client, world.process(1).state.next_connection(link.client));
-    let copy = world.copy(1, 0, session).unwrap().copy;
+    let epoch = world.process(1).state.next_connection(link.client);
+    let copy = world.copy(1, 0, link.client, epoch).unwrap().copy;
     let state = &mut world.process(1).state;
-    state.import(session, Answer { copy, may_publish: &|_| false });
+    state.import(link.client, epoch, Answer { copy, may_publish: &|_| false });
     let link = state.connect(persistent("device")).unwrap();
     assert_eq!(drain(state, &link), [("t".into(), "genuine".into())]);
 }

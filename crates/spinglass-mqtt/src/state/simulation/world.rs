@@ -307,7 +307,8 @@ impl World {
         &mut self,
         from: usize,
         agent: AgentId,
-        (client, before): (ClientKey, Stamp),
+        client: ClientKey,
+        before: Stamp,
     ) -> Option<Answer<'static>> {
         let copy: SessionCopy = self.callee(from, agent)?.copy_session(client, 0..before);
         Some(Answer { copy: transmitted(&copy), may_publish: &|_| true })
@@ -400,8 +401,8 @@ impl World {
             state.receive_chunk(request, records, &|_| true);
         }
         for (client, owner) in state.take_returns() {
-            let session = (client, owner.epoch + 1);
-            _ = self.copy(at, owner.run.0, session).map(|it| state.import(session, it));
+            let epoch = owner.epoch + 1;
+            _ = self.copy(at, owner.run.0, client, epoch).map(|it| state.import(client, epoch, it));
         }
     }
 

@@ -44,8 +44,8 @@ impl Replica {
         now: Now,
     ) -> Result<(), ItemError> {
         let id = self.open(topic, now)?;
-        let content = (&value.headers, &*value.payload);
-        let record = self.sign(&id, key, content, now.wall_ms + ttl_ms, now)?;
+        let record =
+            self.sign(&id, key, &value.headers, &value.payload, now.wall_ms + ttl_ms, now)?;
         let records = &self.sources[&id].records;
         let old = records.get(key).filter(|old| records.is_live(old));
         let growth = record.content_bytes().saturating_sub(old.map_or(0, |it| it.content_bytes()));
@@ -73,7 +73,7 @@ impl Replica {
         let id = self.open(topic, now)?;
         let records = &self.sources[&id].records;
         let was_live = records.get(key).is_some_and(|old| records.is_live(old));
-        let tombstone = self.sign(&id, key, (&Row::empty(), &[]), 0, now)?;
+        let tombstone = self.sign(&id, key, &Row::empty(), &[], 0, now)?;
         self.commit(&id, tombstone);
         Ok(was_live)
     }
@@ -104,7 +104,7 @@ impl Replica {
         for old in records.live_records() {
             let Header { written_ms, expires_ms, .. } = old.header;
             let (fields, then) = (old.fields(), Now { wall_ms: written_ms, ..now });
-            let record = self.sign(&id, &old.key, (&fields, old.payload()), expires_ms, then)?;
+            let record = self.sign(&id, &old.key, &fields, old.payload(), expires_ms, then)?;
             self.commit(&id, record);
         }
         Ok(())
@@ -133,7 +133,7 @@ impl Replica {
     pub(super) fn compact(&mut self, id: &SourceId, now: Now) {
         let live = self.sources[id].records.live_records().take(self.limits.checkpoint_entries);
         let entries = Record::checkpoint_of(live.map(|record| &**record));
-        if let Ok(checkpoint) = self.sign(id, "", (&Row::empty(), &entries), 0, now) {
+        if let Ok(checkpoint) = self.sign(id, "", &Row::empty(), &entries, 0, now) {
             self.commit(id, checkpoint);
         }
     }
@@ -142,7 +142,8 @@ impl Replica {
         &self,
         id: &SourceId,
         key: &str,
-        content: (&Row, &[u8]),
+        fields: &Row,
+        payload: &[u8],
         expires_ms: u64,
         now: Now,
     ) -> Result<Record, ItemError> {
@@ -156,7 +157,7 @@ impl Replica {
             expires_ms,
             retain_ms: digest.retain_ms.max(expires_ms).max(now.wall_ms + unknown_ms),
         };
-        Record::sign(&*self.local.signer, &id.0, header, key, content, &self.limits)
+        Record::sign(&*self.local.signer, &id.0, header, key, fields, payload, &self.limits)
             .map_err(|_| ItemError::Invalid("a field is nested too deeply: use the payload".into()))
     }
 

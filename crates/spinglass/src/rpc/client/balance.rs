@@ -44,8 +44,8 @@ impl Client {
         }
         let mut waiting = Vec::from_iter(waiting);
         waiting.sort_by_key(|(_, calls)| Reverse(calls.len()));
-        for (holder, mut calls) in waiting {
-            for (member, entry, room) in self.idle_workers(holder, calls[0], cx) {
+        for ((holder, held), mut calls) in waiting {
+            for (member, entry, room) in self.idle_workers(holder, held, calls[0], cx) {
                 for id in calls.drain(..room.min(calls.len().div_ceil(2))) {
                     if self.may_take(member, entry, id, cx) {
                         self.send(id, member, entry, cx.now);
@@ -67,7 +67,8 @@ impl Client {
     /// Asks the busy ones to report when they become idle.
     fn idle_workers(
         &mut self,
-        (holder, held): (MemberId, Entry),
+        holder: MemberId,
+        held: Entry,
         id: CallId,
         cx: &Cx<'_>,
     ) -> Vec<(MemberId, Entry, usize)> {
