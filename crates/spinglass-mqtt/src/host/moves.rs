@@ -95,7 +95,11 @@ impl Host {
             return Err(Refusal::SessionUnavailable);
         }
         let mut pause = PAUSE_MIN / 4;
-        while self.with(|it| it.awaits_message_of(client)) && Instant::now() + pause < deadline {
+        while self.with(|it| it.awaits_message_of(client)) {
+            // The client's next message would overtake them, and turn them into a gap.
+            if Instant::now() + pause >= deadline {
+                return Err(Refusal::SessionUnavailable);
+            }
             sleep(pause).await;
             pause = TICK.min(pause * 2);
         }

@@ -157,7 +157,7 @@ pub enum Refusal {
     /// The agent is stopping.
     #[error("the agent is stopping")]
     ShuttingDown,
-    /// The client's session has not yet arrived from another agent.
+    /// The client's session or its earlier messages have not yet arrived from another agent.
     #[error("the session has not arrived from another agent yet: connect again")]
     SessionUnavailable,
 }

@@ -169,6 +169,37 @@ fn a_client_whose_agent_answers_does_not_wait_until_another_agent_counts_as_lost
 }
 
 #[test]
+fn a_publisher_that_moves_does_not_overtake_its_messages_on_a_narrow_link() {
+    const EARLIER: u64 = 100;
+    let queued = simulation_with(1, 2, &link(50, 256)).block_on(async {
+        drop(spawn(SEED, async {
+            let (_node, broker) = start_broker(SEED).await;
+            sleep(20 * S - time()).await;
+            let mut client = broker.admit(login(1)).await.unwrap();
+            // They need over 30 s for the link.
+            for _ in 0..EARLIER {
+                publish(&mut client, "t", 10_000);
+            }
+            sleep(600 * S).await;
+        }));
+        let moved = spawn(REMOTE, async {
+            let (_node, broker) = start_broker(REMOTE).await;
+            drop(subscriber(&broker, 0, "t").await);
+            sleep(22 * S - time()).await;
+            let mut admitted = broker.admit(login(1)).await;
+            while admitted.is_err() && time() < 120 * S {
+                admitted = broker.admit(login(1)).await;
+            }
+            publish(&mut admitted.unwrap(), "t", 1);
+            sleep(150 * S - time()).await;
+            broker.clients().iter().map(|it| it.queued).sum::<u64>()
+        });
+        moved.await.unwrap()
+    });
+    assert_eq!(queued, EARLIER + 1);
+}
+
+#[test]
 fn missed_mqtt_messages_cross_a_regions_link_only_once_for_all_of_its_agents() {
     const BYTES: usize = 4_000_000;
     let link = Link { further_machines: 2..5, ..link(50, 4_000) };
