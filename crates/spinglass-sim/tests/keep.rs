@@ -297,6 +297,28 @@ fn retained_messages_of_idle_topics_fill_at_most_half_of_the_packet_buffer() {
     assert_eq!(*numbers, (760..800).collect::<Vec<u32>>());
 }
 
+#[test]
+fn a_busy_topic_does_not_evict_the_retained_message_of_another() {
+    for busy_keeps in [0, 3] {
+        let mut config = Config::lan();
+        config.multicast.buffer_bytes_max = 256 << 10;
+        let mut fleet = Fleet::new(config, 0, 1);
+        let (setting, busy) = (fleet.topic, fleet.world.topic("busy"));
+        fleet.world.keep(SENDER, setting, Keep::Last(1));
+        fleet.world.keep(SENDER, busy, Keep::Last(busy_keeps));
+        fleet.world.subscribe(SENDER - 1, busy, Start::Live);
+        fleet.send(1, 900);
+        fleet.run(15);
+        fleet.topic = busy;
+        fleet.send(600, 900);
+        fleet.run(5);
+        assert_eq!(fleet.got.numbers[SENDER - 1].len(), 600);
+        fleet.world.subscribe(SENDER - 2, setting, Start::Buffered);
+        fleet.run(15);
+        assert_eq!(fleet.got.numbers[SENDER - 2], [0], "the busy topic retains {busy_keeps}");
+    }
+}
+
 /// Under heavy loss, a stream's last packet is announced repeatedly: if the stream has few
 /// subscribers, one may have missed all the early announcements.
 #[test]

@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use super::buffered::Victim;
+use super::keep::QUIET_ONE_IN;
 use crate::id::StreamId;
 use crate::multicast::Multicast;
 use crate::multicast::repair::catch_up::BACKLOG_BYTES;
@@ -15,9 +16,17 @@ use crate::time::Instant;
 const SHORT_ROUNDS: u32 = 2;
 
 impl Multicast {
+    /// The bytes by which retained packets exceed their part of the buffers.
+    fn retained_surplus(&self) -> usize {
+        let streams = self.streams.dormant().chain(self.streams.active());
+        let bytes: usize = streams.map(Stream::retained_bytes).sum();
+        bytes.saturating_sub(self.config.buffer_bytes_max / QUIET_ONE_IN)
+    }
+
     /// Evicts packets of idle streams until the buffers shrink to `target` bytes. Packets retained
-    /// for later subscribers go last; they have a separate limit, which a burst may exceed.
-    fn release_quiet(&mut self, target: usize) {
+    /// for later subscribers go last, and only beyond their part of the buffers: no history
+    /// replaces them, while a busy stream can do without its oldest packets.
+    fn release_quiet(&mut self, mut target: usize) {
         let mut excess = self.buffered.bytes() - target;
         let is_quiet = |it: &&Stream| {
             it.newest.quiet_rounds(self.round) > self.config.idle_rounds.into()
@@ -29,18 +38,13 @@ impl Multicast {
         let tails = dormant.clone().take_while(is_tail).chain(active.clone().filter(is_tail));
         let retained =
             dormant.chain(active).filter(|it| !is_tail(it) && it.class != Class::Internal);
-        let mut chosen = Vec::new();
-        for stream in tails.chain(retained) {
-            if excess == 0 {
-                break;
-            }
-            let bytes = stream.window.all_held().bytes;
-            if bytes > 0 {
-                chosen.push(stream.id);
-            }
-            excess = excess.saturating_sub(bytes);
-        }
-        if excess > 0 {
+        let held = |it: &Stream| it.window.all_held().bytes;
+        let mut chosen = choose(tails, &mut excess, held);
+        let spared = if excess > 0 { excess.saturating_sub(self.retained_surplus()) } else { 0 };
+        target += spared;
+        excess -= spared;
+        chosen.extend(choose(retained, &mut excess, held));
+        if excess + spared > 0 {
             self.buffered.set_exhausted(Victim::Quiet, self.round);
         }
         for id in chosen {
@@ -133,4 +137,24 @@ impl Multicast {
             self.buffered.remove(released);
         }
     }
+}
+
+/// Returns the first of `streams` that free `excess` bytes together, and subtracts their bytes.
+pub(super) fn choose<'a>(
+    streams: impl Iterator<Item = &'a Stream>,
+    excess: &mut usize,
+    bytes_of: impl Fn(&Stream) -> usize,
+) -> Vec<StreamId> {
+    let mut chosen = Vec::new();
+    for stream in streams {
+        if *excess == 0 {
+            break;
+        }
+        let bytes = bytes_of(stream);
+        if bytes > 0 {
+            chosen.push(stream.id);
+        }
+        *excess = excess.saturating_sub(bytes);
+    }
+    chosen
 }

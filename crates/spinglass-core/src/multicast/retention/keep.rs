@@ -10,6 +10,7 @@
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
+use super::eviction::choose;
 use crate::config::{Keep, Start};
 use crate::id::{StreamId, TopicId};
 use crate::interest::share::Rating;
@@ -36,7 +37,7 @@ pub(in crate::multicast) const KEPT_GIVE_UP_ROUNDS: u32 = 60;
 /// The age in gossip rounds assumed for a packet of unknown age: the maximum representable value.
 pub(in crate::multicast) const UNKNOWN_ROUNDS: u32 = u8::MAX as u32;
 /// Packets of quiet streams may fill at most `1 / QUIET_ONE_IN` of the buffers.
-const QUIET_ONE_IN: usize = 2;
+pub(super) const QUIET_ONE_IN: usize = 2;
 
 /// The age of a stream's newest packet, and the number of recent packets to retain for later
 /// subscribers, as stated in that packet's header.
@@ -117,8 +118,9 @@ impl Newest {
         self.kept >= KEPT_PACKETS_MAX as u64
     }
 
-    pub(in crate::multicast) const fn keep_nothing(&mut self) {
-        (self.kept, self.tail) = (0, 0);
+    /// Keeps only the packets that the sender retains for later subscribers.
+    const fn drop_tail(&mut self) {
+        self.tail = 0;
     }
 }
 
@@ -332,25 +334,22 @@ impl Multicast {
         active.sort_by_key(|stream| stream.arrivals.last());
         let bytes = active.iter().map(|stream| stream.window.all_held().bytes).sum::<usize>();
         let mut excess = (self.streams.dormant_bytes() + bytes).saturating_sub(capacity);
-        let is_last = |it: &&Stream| it.class == Class::Internal && it.newest.is_retained();
         let quiet = self.streams.dormant().chain(active.iter().copied());
-        let mut chosen = Vec::new();
-        for stream in quiet.clone().filter(|it| !is_last(it)).chain(quiet.filter(is_last)) {
-            if excess == 0 {
-                break;
+        let has_tail = |it: &&Stream| {
+            !it.newest.is_retained() || it.newest.kept(round) > it.newest.retained().into()
+        };
+        let tail_bytes = |it: &Stream| it.window.all_held().bytes - it.retained_bytes();
+        let tails = choose(quiet.clone().filter(has_tail), &mut excess, tail_bytes);
+        let is_internal = |it: &&Stream| it.class == Class::Internal;
+        let retained = quiet.clone().filter(|it| !is_internal(it)).chain(quiet.filter(is_internal));
+        let retained = choose(retained, &mut excess, Stream::retained_bytes);
+        for id in tails {
+            if let Some(stream) = self.streams.get_mut(&id) {
+                stream.newest.drop_tail();
             }
-            let bytes = stream.window.all_held().bytes;
-            if bytes > 0 {
-                chosen.push(stream.id);
-            }
-            excess = excess.saturating_sub(bytes);
         }
-        for id in chosen {
+        for id in retained {
             let Some(stream) = self.streams.get_mut(&id) else { continue };
-            if !stream.newest.is_retained() {
-                stream.newest.keep_nothing();
-                continue;
-            }
             // The stream stays, so that a later subscriber gets a gap.
             let pool = &mut self.runs.get_or_insert_default().pool;
             let all = core::iter::repeat_with(|| stream.window.release_oldest(usize::MAX, pool));

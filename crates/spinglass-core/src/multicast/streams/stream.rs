@@ -365,6 +365,17 @@ impl Stream {
         self.window.give_up_while(old)
     }
 
+    /// The held bytes of the packets that are retained for later subscribers, assuming that all
+    /// held packets are of one size.
+    pub(in crate::multicast) fn retained_bytes(&self) -> usize {
+        if !self.newest.is_retained() {
+            return 0;
+        }
+        let held = self.window.all_held();
+        let retained = held.packets.min(self.newest.retained().into());
+        (held.bytes * retained).checked_div(held.packets).unwrap_or(0)
+    }
+
     /// Whether the sender still retains a packet for later subscribers.
     pub(in crate::multicast) fn is_retained(&self, sequence: u64) -> bool {
         sequence >= self.newest.end.saturating_sub(self.newest.retained().into())
