@@ -133,6 +133,7 @@ scenarios! {
         a_handler_learns_of_a_gap
         a_handler_resumes_after_a_restart
         retained_messages_and_items_outlive_a_crash
+        keep_0_removes_retained_messages
         messages_that_a_full_disk_refused_are_a_gap_after_a_restart
         an_unreadable_history_fails_sends_until_it_is_repaired
         lag_shows_a_paused_reader_which_loses_nothing

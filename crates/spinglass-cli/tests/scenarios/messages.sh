@@ -120,6 +120,17 @@ test_retained_messages_and_items_outlive_a_crash() {
     if grep '"key":"7"' items.log; then false; fi
 }
 
+test_keep_0_removes_retained_messages() {
+    agent a --data-dir a
+    echo old | spinglass send --keep 3 t
+    echo end | spinglass send --keep 0 t
+    stop a
+    rm -r a/state.history
+    agent a --data-dir a
+    echo new | spinglass send --keep 3 t
+    prints new spinglass recv --buffered --count 1 t
+}
+
 test_messages_that_a_full_disk_refused_are_a_gap_after_a_restart() {
     mkdir a
     mount -t tmpfs -o size=8m tmpfs a

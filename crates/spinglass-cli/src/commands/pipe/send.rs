@@ -73,10 +73,11 @@ pub(crate) struct Send {
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
     #[arg(help_heading = heading::MESSAGES)]
     header: Vec<(String, Value)>,
-    /// Retain this many of the latest messages for later subscribers that use `recv --buffered`
-    #[arg(long, value_name = "MESSAGES", default_value_t, conflicts_with = "keep_latest")]
+    /// Retain this many of the latest messages for later subscribers that use `recv --buffered`;
+    /// 0 ends that [default: the topic's last setting at this agent, or 0]
+    #[arg(long, value_name = "MESSAGES", conflicts_with = "keep_latest")]
     #[arg(help_heading = heading::MESSAGES)]
-    keep: usize,
+    keep: Option<usize>,
     /// Retain the latest message of each key; the key is the text before this character
     #[arg(long, value_name = "CHARACTER", value_parser = separator)]
     #[arg(help_heading = heading::MESSAGES)]
@@ -223,7 +224,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
 
 impl Send {
     fn check_ack(&self) -> Result<()> {
-        let is_special = self.for_all || self.wait || self.keep > 0 || self.keep_latest.is_some();
+        let is_special = self.for_all || self.wait || self.retains();
         let refusal = match self.ack {
             Some(_) if self.join.configures_member() => NEEDS_AGENT,
             Some(Safety::Disk) if self.id.is_some() => "--id needs --ack quorum",
@@ -244,11 +245,14 @@ impl Send {
         Ok(draft.headers)
     }
 
+    fn retains(&self) -> bool {
+        self.keep.is_some_and(|messages| messages > 0) || self.keep_latest.is_some()
+    }
+
     /// Builds the request that opens the topic for publishing at the agent, with these headers and
     /// the retention options.
     fn publication(&self, headers: &Row) -> Publication {
-        let last = (self.keep > 0).then_some(Kept::Last(self.keep));
-        let keep = self.keep_latest.map(Kept::Latest).or(last);
+        let keep = self.keep_latest.map(Kept::Latest).or_else(|| self.keep.map(Kept::Last));
         Publication::new(&self.topic, self.for_all, headers, keep)
             .with_confirmations()
             .with_outcomes(self.wait)
@@ -422,7 +426,7 @@ impl Sending<'_> {
         let group = if *for_all { named.for_all() } else { named };
         group.may_publish().with_context(|| format!("cannot send to {topic:?}"))?;
         group.set_lossy(self.options.lossy);
-        group.keep(keep_latest.map_or(Keep::Last(*keep), Keep::Latest));
+        group.keep(keep_latest.map_or_else(|| Keep::Last(keep.unwrap_or(0)), Keep::Latest));
         let (since, patience) = (Instant::now(), Duration::from_secs(*patience));
         // The only member that it has met may leave again.
         while meet(&node, *members, patience.saturating_sub(since.elapsed())).await {
@@ -463,8 +467,7 @@ impl Sending<'_> {
             }
         };
         self.sent_without_agent = first..self.sent.messages;
-        let keeps = *keep > 0 || keep_latest.is_some();
-        if keeps && self.sent.messages > 0 && !group.has_subscribers().await {
+        if self.options.retains() && self.sent.messages > 0 && !group.has_subscribers().await {
             eprintln!(
                 "spinglass: {topic:?} has no subscriber, so nobody keeps its messages when this \
                  command ends: start an agent (`spinglass agent`), which keeps what goes through it"
