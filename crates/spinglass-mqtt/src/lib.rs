@@ -116,8 +116,8 @@ impl Broker {
     /// Starts a session, or resumes it after fetching it from the agent that has it.
     ///
     /// # Errors
-    /// Those of [`connect`](Self::connect), or the session has not arrived within 8 s. Its transfer
-    /// then continues for the client's next attempt.
+    /// Those of [`connect`](Self::connect), or the session or the client's earlier messages have
+    /// not arrived within 8 s. Their transfer then continues for the client's next attempt.
     pub async fn admit(&self, mut connect: Connect) -> Result<Client, Refusal> {
         self.fetch_session(&mut connect).await?;
         self.connect(connect)

@@ -16,8 +16,8 @@ use crate::protocol::wire::{AgentId, ClientKey, Stamp};
 use crate::state::{Answer, Search, State};
 use crate::{Connect, Refusal};
 
-/// How long a connecting client waits for its session to be fetched from other agents. The front
-/// end allows a handshake 10 s.
+/// How long a connecting client waits for its session and its earlier messages. The front end
+/// allows a handshake 10 s.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
 /// The part of that time for which an agent that is cut off from most others waits for them.
 const REJOIN_TIMEOUT: Duration = Duration::from_secs(5);

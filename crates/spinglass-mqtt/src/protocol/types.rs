@@ -158,7 +158,7 @@ pub enum Refusal {
     #[error("the agent is stopping")]
     ShuttingDown,
     /// The client's session or its earlier messages have not yet arrived from another agent.
-    #[error("the session has not arrived from another agent yet: connect again")]
+    #[error("the session or earlier messages have not arrived from another agent: connect again")]
     SessionUnavailable,
 }
 
