@@ -115,7 +115,7 @@ impl Incarnations {
     }
 
     /// Notes signed evidence of a higher incarnation. Returns whether that was this host's previous
-    /// run, which the member now moves past. `was_answered` tells whether any peer has accepted it.
+    /// run, which the member now moves past. `was_answered` is whether any peer has accepted it.
     fn on_later(&mut self, incarnation: Incarnation, was_answered: bool, now: Instant) -> bool {
         let is_former = now.since(self.started) < YOUNG || !was_answered;
         if self.later == Later::Unknown && is_former {

@@ -109,7 +109,7 @@ impl Shutdown {
         progress
     }
 
-    /// Tells the callers that the member has stopped.
+    /// Sends each caller the number of unsent bytes.
     pub(super) fn finish(self) {
         let Some(closing) = self.closing else { return };
         for caller in closing.callers {

@@ -41,7 +41,7 @@ impl Storage {
         self.stored.is_some() || self.saved.is_some()
     }
 
-    /// Tells the engine what has finished.
+    /// Reports finished writes and snapshots to the engine.
     pub(super) fn report(&mut self, engine: &mut Engine, now: Duration) {
         if let Some(stored) = self.stored.take() {
             engine.input(now, Input::Stored(stored));

@@ -1,4 +1,4 @@
-//! Sends what an ordered group's engine has to say: control messages, snapshots and payloads.
+//! Sends the control messages, snapshots and payloads of an ordered group.
 
 use std::task::Context;
 use std::time::Duration;
@@ -124,7 +124,7 @@ impl Transmitter {
         self.outgoing.send(&self.group, store)
     }
 
-    /// Ends a turn. No event tells that a snapshot's next chunk fits, so that needs a timer.
+    /// Ends a turn. No event reports that a snapshot's next chunk fits, so that needs a timer.
     pub(super) fn schedule(&mut self, engine: &Engine, start: Instant) {
         let is_sending = self.outgoing.is_empty() && engine.is_sending_snapshot();
         self.retry = is_sending.then(|| start.elapsed() + over_topics::AGAIN_AFTER);
