@@ -91,16 +91,6 @@ enum Timer {
 }
 
 impl Sleep {
-    /// Changes the timer's deadline. This is cheap, but the old deadline may still cause a spurious
-    /// wakeup.
-    pub fn reset(&mut self, deadline: Instant) {
-        match &mut self.0 {
-            Timer::Real(sleep) => sleep.as_mut().reset(deadline.0.into()),
-            #[cfg(any(test, feature = "simulation"))]
-            Timer::Simulated(_) => *self = sleep_until(deadline),
-        }
-    }
-
     /// Replaces the timer with a new one for `deadline`, so that the old deadline causes no wakeup.
     pub(crate) fn replace(&mut self, deadline: Instant) {
         match &mut self.0 {
