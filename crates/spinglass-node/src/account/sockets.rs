@@ -154,7 +154,9 @@ mod tests {
         let stream = TcpStream::connect(server).unwrap();
         let (_accepted, client) = listener.accept().unwrap();
         assert_eq!(tcp_client_user(client, server), own());
-        let listed = list("tcp").into_iter().find(|entry| entry.local == client);
+        // A closed connection to another server may linger on the same local port.
+        let is_own = |entry: &Entry| entry.local == client && entry.remote == server;
+        let listed = list("tcp").into_iter().find(is_own);
         assert_eq!(look_up(client, server), listed, "both ways agree");
         assert_eq!(tcp_client_user(server, "127.0.0.1:1".parse().unwrap()), None, "a listener");
         drop(stream);
