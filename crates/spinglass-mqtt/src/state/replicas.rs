@@ -246,7 +246,7 @@ impl Replicas {
             summary.owed_since_ms =
                 clock.no_later_than(age_of(summary.owed_since_ms), page.wall_ms);
             summary.streams_since_ms =
-                clock.before(age_of(summary.streams_since_ms).saturating_add(age_ms));
+                clock.no_later_than(age_of(summary.streams_since_ms), page.wall_ms);
             self.merge(client, Replica { summary, filters, checkpoint }, false, clock.before(0));
         }
         for (run, index) in page.complete {

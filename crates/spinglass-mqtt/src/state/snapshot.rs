@@ -268,7 +268,8 @@ impl State {
             let next = session.ahead.entry(position.run).or_default();
             *next = position.next.max(*next);
         }
-        Some((session, self.clock.before(owed_age_ms)))
+        // A large copy may have been on its way for minutes.
+        Some((session, self.clock.no_later_than(owed_age_ms, wall_ms)))
     }
 
     /// Rebuilds sessions from saved or transferred records. Their expiry is computed as of
