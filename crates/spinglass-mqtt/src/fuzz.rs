@@ -122,6 +122,7 @@ fn exchange(state: &mut State, operation: u8, agent: u64, client: u64, body: &[u
         0 => match Call::parse(body) {
             Ok(Call::Fetch(fetch)) => drop(patched(&state.page(&fetch), &[])),
             Ok(Call::Copy(client, wanted)) => drop(state.copy_session(client, wanted)),
+            Ok(Call::Stop(run, messages)) => state.receive_last_messages((agent, run), &messages),
             _ => state.receive_positions(&Vec::parse(body).unwrap_or_default()),
         },
         1 => {

@@ -44,7 +44,7 @@ impl Host {
     /// Sends `call` to the broker of `agent`. Returns `None` if there is no valid response.
     pub(super) async fn call<T: Codec>(&self, agent: AgentId, call: &Call) -> Option<Signed<T>> {
         let member = *self.members.lock().unwrap_or_else(PoisonError::into_inner).get(&agent)?;
-        let is_urgent = matches!(call, Call::Copy(..) | Call::Connect(..));
+        let is_urgent = matches!(call, Call::Copy(..) | Call::Connect(..) | Call::Stop(..));
         let patience = if is_urgent { PATIENCE } else { LONG_PATIENCE };
         // Replicas must not wait behind a backlog of messages.
         let is_urgent = is_urgent || matches!(call, Call::Changes(_));
@@ -109,6 +109,11 @@ impl Host {
                     if let Some(page) = self.with(|state| state.changes(changes)) {
                         call.respond(page.to_bytes(), true);
                     }
+                }
+                Ok(Call::Stop(run, messages)) => {
+                    let run = (agent_id(call.caller()), run);
+                    self.with(|state| state.receive_last_messages(run, &messages));
+                    call.respond(self.with(State::positions).to_bytes(), true);
                 }
                 Ok(Call::HandOver((run, revision), sessions))
                     if handovers.len() < HANDOVERS_MAX =>

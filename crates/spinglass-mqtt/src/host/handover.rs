@@ -1,5 +1,6 @@
 //! Hands the persistent sessions of a stopping agent over to the others, where their clients can
-//! reach them while it is down. They also stay on its disk.
+//! reach them while it is down. They also stay on its disk. The ids of its clients' last messages
+//! go to all others, which keep the publishers' order by them.
 //!
 //! Each successor takes the next batch when it has saved the last one. So a near one takes most
 //! sessions, and one behind a slow link holds up no other.
@@ -16,9 +17,9 @@ use spinglass::gateway::IncomingCall;
 
 use super::{File, Host, TICK};
 use crate::native::agent_id;
-use crate::protocol::calls::Call;
+use crate::protocol::calls::{Call, LastMessage, Position};
 use crate::protocol::codec::Codec as _;
-use crate::protocol::wire::{ClientKey, Stamp};
+use crate::protocol::wire::{AgentId, ClientKey, Positions, Stamp};
 
 /// The total time limit for handing MQTT sessions to other agents at shutdown, chosen to fit within
 /// a service manager's stop timeout. Each call to a peer also has its own adaptive timeout.
@@ -26,6 +27,8 @@ const TIME_MAX: Duration = Duration::from_secs(8);
 /// The maximum number of sessions per handover call. They are copied concurrently and saved in one
 /// disk write.
 const BATCH_MAX: usize = 2048;
+/// The maximum number of last messages in one call: about 20 KiB.
+const LAST_MESSAGES_MAX: usize = 512;
 /// The straggler threshold for session handover. A batch of sessions that is still unconfirmed
 /// after this multiple of an idle agent's last call duration is offered to that agent too.
 const STRAGGLER_FACTOR: u32 = 4;
@@ -87,6 +90,37 @@ impl Host {
             }
             let unclaimed = BTreeSet::from_iter(self.lock().sessions_to_hand_over());
             left.retain(|(session, _)| unclaimed.contains(session));
+        }
+    }
+
+    /// Sends each other agent the ids of the clients' last messages that it has not got yet.
+    pub(super) async fn send_last_messages(&self) {
+        let (agents, messages) =
+            self.with(|state| (state.staying_agents(), state.own_last_messages()));
+        let calls = agents.into_iter().map(|it| self.send_last_messages_to(it, messages.clone()));
+        if timeout(TIME_MAX, join_all(calls)).await.is_none() {
+            tracing::warn!(
+                "other agents have not confirmed the last messages of all MQTT clients in time: \
+                 those that have not reached them may become a gap"
+            );
+        }
+    }
+
+    /// Sends the newest messages first, since the answer shows which older ones have arrived.
+    async fn send_last_messages_to(&self, agent: AgentId, mut left: Vec<LastMessage>) {
+        let run = self.lock().run;
+        while !left.is_empty() && self.lock().staying_agents().contains(&agent) {
+            let start = left.len().saturating_sub(LAST_MESSAGES_MAX);
+            let call = Call::Stop(run, left[start..].to_vec());
+            let Some((positions, _)) = self.call::<Vec<Position>>(agent, &call).await else {
+                sleep(TICK).await;
+                continue;
+            };
+            let positions: Positions = positions.iter().map(|it| (it.run, it.next)).collect();
+            left.truncate(start);
+            left.retain(|LastMessage { id: (run, sequence), .. }| {
+                positions.get(run) <= Some(sequence)
+            });
         }
     }
 

@@ -260,7 +260,7 @@ impl Host {
         spinglass::internal::await_workers(&self.gateway);
         // A supervisor may kill the agent during the handover.
         drop(self.save(File::Sessions));
-        self.hand_over().await;
+        join(self.hand_over(), self.send_last_messages()).await;
         self.with(State::stop_shares);
         let is_flushed = |state: &mut State| {
             state.fleet.presences.is_empty()
@@ -333,6 +333,7 @@ async fn restore(
         state.reports.problems.insert(Problem::Disk, error.to_string());
         state.report_gap(state.agent(), None);
     }
+    state.restore_last_messages();
 }
 
 fn wall_ms(gateway: &Gateway) -> u64 {

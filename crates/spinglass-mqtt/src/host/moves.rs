@@ -91,7 +91,7 @@ impl Host {
             self.searches.lock().remove(&client);
             self.update_patterns();
         };
-        if timeout_at(deadline, attempts).await.is_none() && !login.clean_start {
+        if timeout_at(deadline, attempts).await.is_none() {
             return Err(Refusal::SessionUnavailable);
         }
         let mut pause = PAUSE_MIN / 4;

@@ -31,6 +31,9 @@ pub(crate) enum Call {
     /// Asks for the records of a client's [`Chunk`](super::records::Chunk) in this segment. They
     /// are empty if the agent does not have it.
     Chunk(ClientKey, u64),
+    /// Names the last messages that clients have published at the caller, whose run is stopping.
+    /// The response is that of `List`.
+    Stop(Stamp, Vec<LastMessage>),
 }
 
 impl Codec for Call {
@@ -45,6 +48,7 @@ impl Codec for Call {
             }
             Self::Changes(changes) => changes.encode_as(5, out),
             Self::Chunk(client, segment) => (*client, *segment).encode_as(6, out),
+            Self::Stop(run, messages) => (*run, messages.clone()).encode_as(7, out),
         }
     }
 
@@ -60,10 +64,20 @@ impl Codec for Call {
             }
             5 => Codec::read(reader).map(Self::Changes),
             6 => Ok(Self::Chunk(Codec::read(reader)?, Codec::read(reader)?)),
+            7 => Ok(Self::Stop(Codec::read(reader)?, Codec::read(reader)?)),
             _ => Err(Malformed),
         }
     }
 }
+
+/// The last message that a client has published, and its connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct LastMessage {
+    pub(crate) client: ClientKey,
+    pub(crate) connection: Stamp,
+    pub(crate) id: MessageId,
+}
+codec!(LastMessage { client, connection, id });
 
 /// A request for the replicas that a run has announced after its revision `since`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -147,8 +161,10 @@ pub(crate) struct Context {
     pub(crate) replica: ReplicaPage,
     /// The client's last message, and its connection.
     pub(crate) last_message: Option<(Stamp, MessageId)>,
+    /// A digest of the agents that the answering one reaches, for a client that is connecting.
+    pub(crate) agents: Option<u64>,
 }
-codec!(Context { replica, last_message });
+codec!(Context { replica, last_message; agents });
 
 impl SessionCopy {
     fn head(&self) -> Option<&Head> {

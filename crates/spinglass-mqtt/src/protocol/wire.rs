@@ -284,7 +284,7 @@ codec!(Heartbeat { run, stamp, replicated, oldest_pending, status, revision, lev
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Status {
-    /// The number of messages that have left the sender's outbox.
+    /// The number of messages that have left the sender's outbox, or of all if it is stopping.
     pub(crate) sent: u64,
     /// A digest of the sender's delivery positions in the streams of the broker processes that it
     /// cannot reach.

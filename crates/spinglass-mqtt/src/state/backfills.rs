@@ -34,15 +34,17 @@ struct Hole {
     is_searched: bool,
     /// Whether the stream's own agent has said that it lacks them.
     is_confirmed: bool,
-    /// The ticks since the first round, with the stream's agent in reach and out of it.
-    failing_ticks: u64,
-    orphaned_ticks: u64,
+    /// The ticks since the first round: all, those with the stream's agent in reach, and those in
+    /// which it was reachable only through others.
+    waited_ticks: u64,
+    reachable_ticks: u64,
+    indirect_ticks: u64,
 }
 
 impl Hole {
     const fn prospect(&self) -> Prospect {
         let is_given_up =
-            self.failing_ticks >= PATIENCE_TICKS || self.orphaned_ticks >= ORPHANED_TICKS_MAX;
+            self.indirect_ticks >= PATIENCE_TICKS || self.waited_ticks >= ORPHANED_TICKS_MAX;
         if !self.is_searched {
             Prospect::Coming
         } else if self.is_confirmed || is_given_up {
@@ -93,8 +95,9 @@ impl State {
                     asked: 0,
                     is_searched: false,
                     is_confirmed: false,
-                    failing_ticks: 0,
-                    orphaned_ticks: 0,
+                    waited_ticks: 0,
+                    reachable_ticks: 0,
+                    indirect_ticks: 0,
                 });
             }
             if let Some(mut hole) = backfill.current.take_if(|_| !backfill.is_running) {
@@ -164,21 +167,20 @@ impl State {
         let mut has_given_up = false;
         for (run, mut backfill) in std::mem::take(&mut self.inbound.backfills.0) {
             let is_reachable = self.holders(run).first() == Some(&run.0);
+            let is_indirect = is_reachable && run.0 != self.agent && !self.has_answered(run.0);
             let holes = backfill.searched.iter_mut().chain(&mut backfill.current);
             for hole in holes.filter(|it| it.prospect() == Prospect::Unreachable) {
-                if is_reachable {
-                    hole.failing_ticks += 1;
-                } else {
-                    hole.orphaned_ticks += 1;
-                    if hole.orphaned_ticks == NOTICE_TICKS {
-                        self.report_gap_soon(run.0, None);
-                    }
+                hole.waited_ticks += 1;
+                hole.reachable_ticks += u64::from(is_reachable);
+                hole.indirect_ticks += u64::from(is_indirect);
+                if hole.waited_ticks == NOTICE_TICKS {
+                    self.report_gap_soon(run.0, None);
                 }
                 has_given_up |= hole.prospect() != Prospect::Unreachable;
             }
             let is_due = |hole: &Hole| {
                 hole.prospect() == Prospect::Unreachable
-                    && hole.failing_ticks % BACKOFF_TICKS_MAX == 1
+                    && hole.reachable_ticks % BACKOFF_TICKS_MAX == 1
             };
             if is_reachable
                 && backfill.current.is_none()

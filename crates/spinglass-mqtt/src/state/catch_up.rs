@@ -32,13 +32,13 @@ const POLL_TICKS: u64 = 3;
 const FETCHES_MAX: usize = 4;
 /// The most holes that a fetch names after its first. So many small batches about fill a page.
 const LATER_HOLES_MAX: usize = 1024;
-/// The number of ticks without progress after which the broker stops fetching a reachable agent's
-/// missed messages. It exceeds a connection's maximum backoff.
+/// The number of ticks without progress after which the broker gives up the missed messages of an
+/// agent that is reachable only through others. It exceeds a connection's maximum backoff.
 pub(super) const PATIENCE_TICKS: u64 = 450;
-/// The number of ticks after which missed messages that only an unreachable agent holds are
-/// reported as possibly lost. The broker still waits for them.
+/// The number of ticks after which missed messages that only an absent or overloaded agent holds
+/// are reported as possibly lost. The broker still waits for them.
 pub(super) const NOTICE_TICKS: u64 = 3_000;
-/// How long, in ticks (one hour), to wait for an unreachable agent's missing messages before
+/// How long, in ticks (one hour), to wait for such an agent's missing messages before
 /// skipping them, when they block later messages that another agent can supply.
 pub(super) const ORPHANED_TICKS_MAX: u64 = 36_000;
 /// The margin added to the maximum message age in a catch-up request, since messages keep ageing
@@ -119,6 +119,11 @@ impl State {
         self.own.is_fetching || self.inbound.streams.values().any(Stream::expects_more)
     }
 
+    /// Whether an agent is known to have published messages that have not been delivered here.
+    pub(super) fn is_behind(&self, agent: AgentId) -> bool {
+        self.inbound.streams.range((agent, 0)..=(agent, u64::MAX)).any(|(_, it)| it.is_behind())
+    }
+
     /// Whether all agents have been asked in vain for messages that precede the rest of a stream.
     pub(super) fn is_stuck(&self, run: RunId) -> bool {
         let mut behind =
@@ -133,14 +138,17 @@ impl State {
             self.inbound.streams.iter().filter(|(_, it)| it.is_behind() || !it.pending.is_empty());
         for run in behind.map(|(run, _)| *run).collect::<Vec<_>>() {
             let is_reachable = self.reachable().any(|(_, agent)| *agent == run.0);
+            let is_indirect = is_reachable && !self.has_answered(run.0);
             self.inbound.deliverable.insert(run);
             let Some(it) = self.inbound.streams.get_mut(&run).map(|it| &mut it.attempts) else {
                 continue;
             };
-            // Time counts towards giving up only while the stream's agent is reachable. A partition
-            // or a restart usually ends with the messages intact, so it is waited out much longer.
-            let is_abandoned = it.is_evicted_elsewhere && it.orphaned_ticks >= ORPHANED_TICKS_MAX;
-            let is_failing = it.failures > 0 && (is_reachable || is_abandoned);
+            // Time counts towards giving up only if the stream's agent cannot be called at all. A
+            // partition, a restart or a congestion usually ends with the messages intact, so it is
+            // waited out much longer.
+            let is_abandoned = (it.is_evicted_elsewhere || is_reachable)
+                && it.orphaned_ticks >= ORPHANED_TICKS_MAX;
+            let is_failing = it.failures > 0 && (is_indirect || is_abandoned);
             it.failing_ticks = if is_failing { it.failing_ticks + 1 } else { 0 };
             it.orphaned_ticks += u64::from(it.failures > 0 && !is_failing);
             if it.orphaned_ticks == NOTICE_TICKS && !is_failing {
@@ -356,17 +364,6 @@ impl State {
                 self.report_gap(run.0, None);
             }
             self.skip_to(run, next);
-        }
-    }
-
-    /// Resets the give-up timers of unanswered fetches after a session has arrived. Session
-    /// transfers overtake fetches on a congested link, so those timeouts do not show that messages
-    /// are lost.
-    pub(super) fn excuse_failed_fetches(&mut self) {
-        let attempts = self.inbound.streams.values_mut().map(|stream| &mut stream.attempts);
-        let unanswered = attempts.filter(|it| !it.is_lost_at_origin && !it.is_evicted_elsewhere);
-        for it in unanswered {
-            it.failing_ticks = 0;
         }
     }
 

@@ -25,6 +25,9 @@ const NEW_TICKS: u64 = 50;
 const FAST_AGENTS: u64 = 4;
 /// An agent is reachable if it was last seen within this many ticks.
 pub(super) const REACHABLE_TICKS: u64 = 60;
+/// How long after its start an agent waits for the others to agree on who is reachable. A crashed
+/// agent alone causes disagreement for `REACHABLE_TICKS`.
+const JOINING_TICKS: u64 = 2 * REACHABLE_TICKS;
 /// The maximum number of process incarnations (runs) of other agents that the broker tracks.
 const PEERS_MAX: usize = 16_384;
 
@@ -184,6 +187,12 @@ impl State {
         self.is_reachable(run, agent) || self.is_starting()
     }
 
+    /// Whether this agent has started so recently that some agents may not have heard of it, or it
+    /// of them.
+    pub(super) const fn is_joining(&self) -> bool {
+        self.clock.ticks < JOINING_TICKS
+    }
+
     pub(super) const fn is_starting(&self) -> bool {
         self.clock.ticks < REACHABLE_TICKS
     }
@@ -194,6 +203,27 @@ impl State {
         status.is_some_and(|it| !it.is_stopping)
             && !self.is_reachable(run, agent)
             && !self.fleet.peers.range((run, agent)..).skip(1).any(|(id, _)| id.1 == agent)
+    }
+
+    /// Whether an agent is reachable, or has lately stopped with its messages on a disk.
+    pub(super) fn is_expected_back(&self, agent: AgentId) -> bool {
+        let latest = self.fleet.peers.iter().rfind(|((_, other), _)| *other == agent);
+        let Some((&(run, _), peer)) = latest else { return false };
+        let may_restart = peer.status.is_some_and(|it| it.is_stopping && it.is_durable)
+            && self.clock.ticks < peer.last_seen_tick + NOTICE_TICKS;
+        may_restart || self.is_reachable(run, agent)
+    }
+
+    /// Notes that a run stops, which its heartbeat may not have shown yet.
+    pub(super) fn mark_stopping(&mut self, (agent, run): RunId) {
+        if let Some(Peer { status: Some(status), .. }) = self.fleet.peers.get_mut(&(run, agent)) {
+            status.is_stopping = true;
+        }
+    }
+
+    /// Whether an agent has announced its stop, and all its messages have been delivered here.
+    pub(super) fn has_finished(&self, agent: AgentId) -> bool {
+        self.statuses().get(&agent).is_some_and(|it| it.is_stopping) && !self.is_behind(agent)
     }
 
     /// When a run was last seen, or the present if it never was.
@@ -214,6 +244,18 @@ impl State {
 
     pub(crate) fn callable_agents(&self) -> Vec<AgentId> {
         self.statuses().into_keys().collect()
+    }
+
+    /// Returns the other reachable agents that are not stopping.
+    pub(crate) fn staying_agents(&self) -> Vec<AgentId> {
+        let staying = self.statuses().into_iter().filter(|(_, status)| !status.is_stopping);
+        staying.map(|(agent, _)| agent).collect()
+    }
+
+    /// Returns a digest of the agents at which clients can publish, as far as this one knows.
+    pub(super) fn agents_digest(&self) -> u64 {
+        let own = if self.own.is_stopping { 0 } else { self.agent.wrapping_add(1) };
+        self.staying_agents().iter().fold(own, |sum, it| sum.wrapping_add(it.wrapping_add(1)))
     }
 
     /// Returns the agent that fetches the stream of `origin` on behalf of this region. `None` if
@@ -250,8 +292,13 @@ impl State {
         let replicated =
             self.retained.count().saturating_sub(self.retained.unreplicated().count()) as u64;
         self.outbox.flush_feeds();
+        // The others must fetch what a stopping agent has no time to send.
+        let sent = match self.own.is_stopping {
+            true => self.outbox.message_count(),
+            false => self.outbox.sent_messages(),
+        };
         let status = Status {
-            sent: self.outbox.sent_messages(),
+            sent,
             orphans: self.orphans_digest(),
             address: self.own.address,
             region: self.own.region,

@@ -6,7 +6,7 @@
 //! once. [`backfills`](super::backfills) bring what the cache lacks.
 //!
 //! At first it lags in all streams, which it reads in the order of their stamps. It goes on without
-//! a stream whose messages no reachable agent has, and reads that one when they turn up.
+//! the messages that only a lost agent has, and reads them when they turn up.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -106,7 +106,6 @@ impl State {
     pub(super) fn begin_lag(&mut self, session: &mut Session, streams_since_ms: i64) {
         // This agent's latest messages are routed, but enter the cache only with their batch.
         self.seal_batch();
-        self.excuse_failed_fetches();
         // The session also needs the messages of streams that neither agent has discovered yet.
         let since_ms = session.owed_since_ms.max(streams_since_ms);
         self.inbound.owed_since_ms = self.inbound.owed_since_ms.min(since_ms);
@@ -206,6 +205,8 @@ impl State {
                 let end = self.cache.next_covered((run, cursor), levels).unwrap_or(until);
                 match self.want_backfill(run, cursor..end.min(until)) {
                     Prospect::Coming => has_more = true,
+                    // Later messages of the same publishers would turn these into a gap.
+                    Prospect::Unreachable if self.is_expected_back(run.0) => has_more = true,
                     Prospect::Unreachable => break,
                     // The batches before the hole are read first.
                     Prospect::LostUntil(_) if cursor > *next => has_more = true,

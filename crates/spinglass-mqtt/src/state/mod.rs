@@ -245,7 +245,7 @@ impl State {
         self.forget_idle_streams();
         self.forget_old_wills();
         self.saved.loaded.clear();
-        self.forget_connecting_clients();
+        self.order.stamp_floors.clear();
         self.expire_replicas();
         self.forget_backfills();
         self.sessions.forget_idle_users();

@@ -39,6 +39,8 @@ pub(crate) struct Search {
     pub(crate) failed: Vec<AgentId>,
     client: ClientKey,
     epoch: Stamp,
+    /// The digest of the agents that were reachable when the attempt began.
+    asked_digest: u64,
 }
 
 impl State {
@@ -63,7 +65,13 @@ impl State {
         let later = self.sessions.get(client).map_or(0, |it| it.epoch.saturating_add(1));
         let call = |agent| (agent, Call::Connect(client, later..epoch, is_clean));
         let calls = agents.into_iter().map(call).collect();
-        Some(Search { calls, failed: Vec::new(), client, epoch })
+        Some(Search {
+            calls,
+            failed: Vec::new(),
+            client,
+            epoch,
+            asked_digest: self.agents_digest(),
+        })
     }
 
     /// Returns the epoch of the latest copy of a session that is here, or should be reachable.
@@ -119,8 +127,10 @@ impl State {
             self.outbox.flush_feeds();
         }
         let start = if is_clean { wanted.end } else { wanted.start };
-        let copy = self.copy_session(client, start..wanted.end);
-        SessionCopy { is_current: was_current && !copy.records.is_empty(), ..copy }
+        let mut copy = self.copy_session(client, start..wanted.end);
+        copy.is_current = was_current && !copy.records.is_empty();
+        copy.context.agents = Some(self.agents_digest());
+        copy
     }
 
     /// Answers another agent's request for a client's session. If a copy is returned, the client is
@@ -141,9 +151,8 @@ impl State {
             }
             copy.records = self.export(client);
         }
-        let replica = self.replicas.page_of(client, &self.clock);
-        copy.context =
-            Context { replica, last_message: self.order.publishers.last_message(client) };
+        copy.context.replica = self.replicas.page_of(client, &self.clock);
+        copy.context.last_message = self.order.publishers.last_message(client);
         copy
     }
 
@@ -166,17 +175,19 @@ impl State {
     /// another attempt may find more of it. `login` must have the client's own rights.
     pub(crate) fn finish_search(
         &mut self,
-        Search { client, mut epoch, failed, .. }: Search,
+        Search { client, mut epoch, mut failed, asked_digest, .. }: Search,
         login: &Connect,
         mut answers: Vec<Answer<'_>>,
         is_last_attempt: bool,
     ) -> bool {
+        let mut has_other_agents = false;
         for Answer { copy, .. } in &mut answers {
-            let Context { replica, last_message } = std::mem::take(&mut copy.context);
+            let Context { replica, last_message, agents } = std::mem::take(&mut copy.context);
             self.receive_replicas(replica);
-            if let Some(it) = last_message {
-                self.await_message(client, it);
+            if let Some(message) = last_message {
+                self.order.publishers.note_last(client, message, &self.clock);
             }
+            has_other_agents |= agents.is_some_and(|it| it != asked_digest);
         }
         let ended =
             answers.iter().map(|it| it.copy.ended).fold(self.ended_before(client), Stamp::max);
@@ -184,15 +195,21 @@ impl State {
             answers.iter().map(|it| it.copy.latest).fold(self.latest_copy(client), Stamp::max);
         // The next connection must outrank what the answers have shown.
         self.order.stamp_floors.insert(client, latest.max(ended));
+        // An agent that has only stalled may have later messages of the client, and a copy that is
+        // newer than its replica.
+        let may_answer = self.awaits_answers(&failed);
         if login.clean_start {
-            return true;
+            failed.retain(|agent| !self.has_finished(*agent));
+        }
+        let is_undecided = has_other_agents && self.is_joining()
+            || may_answer
+                && !answers.iter().any(|it| it.copy.is_current)
+                && self.may_have_client_at(client, &failed);
+        if login.clean_start {
+            return !is_undecided || is_last_attempt;
         } else if self.sessions.get(client).is_some_and(|it| it.epoch < ended) {
             self.drop_copy(client);
         }
-        // An agent that has only stalled may have a copy that is newer than its replica.
-        let is_undecided = !answers.iter().any(|it| it.copy.is_current)
-            && self.awaits_answers(&failed)
-            && self.may_have_session_at(client, &failed);
         let own = self.sessions.get(client).map(|it| (it.epoch, it.standing));
         let replica = self.replica(client).filter(|it| it.summary.owner.epoch >= ended);
         let is_replaced = |copy: &SessionCopy| {

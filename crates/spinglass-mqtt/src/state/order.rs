@@ -5,6 +5,9 @@
 //! is a gap. A session from another agent may have had such a later one there, so it is not served
 //! until this agent has seen all that it has.
 //!
+//! An agent may stop before its messages have crossed a slow link. It then sends the others each
+//! client's last message id, and restores these ids when it starts again.
+//!
 //! An agent that starts, or skips a gap, has not seen all messages before its positions. It
 //! inherits what they showed from its disk and from the agent that has run longest.
 
@@ -17,9 +20,10 @@ use super::State;
 use super::cache::Batch;
 use super::clock::{Clock, SKEW};
 use crate::protocol::batch::Numbered;
+use crate::protocol::calls::LastMessage;
 pub(super) use crate::protocol::trailer::Author;
 use crate::protocol::wire::{
-    ClientKey, FirstMessage, MessageId, Positions, Published, Stamp, TopicKey,
+    ClientKey, FirstMessage, MessageId, Positions, Published, RunId, Stamp, TopicKey,
 };
 
 /// The number of publishers, and of pairs of a publisher and a topic, that are remembered.
@@ -74,12 +78,21 @@ impl Publishers {
         self.last.get(client)
     }
 
-    /// Learns a client's last message from another agent, since its level may be unwanted here.
-    fn note_last(&mut self, client: ClientKey, message: Published, clock: &Clock) {
-        if clock.is_plausible(message.0) {
-            let last = self.last.entry(client);
+    /// Records a client's message as its last, unless a later one is known. It need not have
+    /// arrived here.
+    pub(super) fn note_last(&mut self, client: ClientKey, message: Published, clock: &Clock) {
+        let (connection, _) = message;
+        let last = self.last.entry(client);
+        if last.0 == connection {
             *last = message.max(*last);
+        } else if !is_later(*last, Author { client, connection }, clock) {
+            *last = message;
         }
+    }
+
+    /// Forgets the last messages in a stream, so that no client waits for them again.
+    pub(super) fn forget_stream(&mut self, run: RunId) {
+        self.last.0.retain(|_, (_, id)| id.0 != run);
     }
 
     /// Whether the client has published on a later connection.
@@ -122,6 +135,18 @@ impl Publishers {
         BTreeMap::from_iter(all).into_iter().collect()
     }
 
+    /// Records a message that an earlier run has published after its last save.
+    pub(super) fn recover(&mut self, author: Author, topic: &str, id: MessageId) {
+        let key = key(author.client, topic);
+        let mut inherited =
+            self.inherited.range((key, (author.connection, MessageId::default()))..);
+        if inherited.next().is_none_or(|(other, (connection, _))| {
+            (*other, *connection) != (key, author.connection)
+        }) {
+            self.inherit(vec![(key, (author.connection, id))]);
+        }
+    }
+
     pub(super) fn inherit(&mut self, messages: Vec<FirstMessage>) {
         for message in messages {
             if self.first.get(message.0) != Some(message.1) && self.inherited.insert(message) {
@@ -154,10 +179,7 @@ impl Publishers {
         id: MessageId,
         clock: &Clock,
     ) -> bool {
-        let last = self.last.entry(author.client);
-        if !is_later(*last, author, clock) {
-            *last = (author.connection, id);
-        }
+        self.note_last(author.client, (author.connection, id), clock);
         let key = key(author.client, topic);
         let first = self.first.entry(key);
         let is_in_order = !is_later(*first, author, clock);
@@ -173,8 +195,6 @@ impl Publishers {
 #[derive(Debug, Default)]
 pub(super) struct Order {
     pub(super) publishers: Publishers,
-    /// The message that each connecting client has last published at another agent.
-    awaited: BTreeMap<ClientKey, Published>,
     /// The sessions that are ahead of this agent, with their positions. They get nothing meanwhile.
     pub(super) unchecked: BTreeMap<ClientKey, Positions>,
     /// A lower bound for each client's next connection timestamp, from its session's search.
@@ -182,14 +202,6 @@ pub(super) struct Order {
 }
 
 impl State {
-    /// Drops what was noted for clients that have not completed their connection.
-    pub(super) fn forget_connecting_clients(&mut self) {
-        self.order.stamp_floors.clear();
-        for client in Vec::from_iter(self.order.awaited.keys().copied()) {
-            self.awaits_message_of(client);
-        }
-    }
-
     /// Records a message of another agent, and returns whether it is in order.
     pub(super) fn admit_message(&mut self, author: Author, topic: &str, id: MessageId) -> bool {
         let has_passed = |(run, sequence)| self.position(run) > sequence;
@@ -197,23 +209,46 @@ impl State {
             && self.order.publishers.admit(author, topic, id, &self.clock)
     }
 
-    /// Notes a message that a connecting client has published at another agent.
-    pub(super) fn await_message(&mut self, client: ClientKey, message @ (_, id): Published) {
-        self.order.publishers.note_last(client, message, &self.clock);
-        if self.is_coming(id) {
-            self.order
-                .awaited
-                .entry(client)
-                .and_modify(|it| *it = message.max(*it))
-                .or_insert(message);
+    /// Whether a connecting client's earlier messages are still to arrive at this agent.
+    pub(crate) fn awaits_message_of(&mut self, client: ClientKey) -> bool {
+        let last = self.order.publishers.last_message(client);
+        last.is_some_and(|(_, id)| self.is_awaited(id))
+    }
+
+    /// Returns the clients whose last message was published at this agent, the oldest first.
+    pub(crate) fn own_last_messages(&self) -> Vec<LastMessage> {
+        let mut messages = Vec::new();
+        for (&client, &(connection, id)) in &self.order.publishers.last.0 {
+            let ((agent, _), _) = id;
+            if agent == self.agent {
+                messages.push(LastMessage { client, connection, id });
+            }
+        }
+        messages.sort_unstable_by_key(|it| it.id);
+        messages
+    }
+
+    /// Records the last messages of a stopping agent's clients, which it can no longer name when
+    /// they connect here.
+    pub(crate) fn receive_last_messages(&mut self, run: RunId, messages: &[LastMessage]) {
+        self.mark_stopping(run);
+        for &LastMessage { client, connection, id } in messages {
+            self.order.publishers.note_last(client, (connection, id), &self.clock);
         }
     }
 
-    /// Whether a connecting client's earlier messages are still on their way to this agent.
-    pub(crate) fn awaits_message_of(&mut self, client: ClientKey) -> bool {
-        let awaited = self.order.awaited.remove(&client).filter(|(_, id)| self.is_coming(*id));
-        self.order.awaited.extend(awaited.map(|it| (client, it)));
-        awaited.is_some()
+    /// Restores the last messages of this agent's earlier runs, once the history has been read.
+    /// The disk has only each connection's first messages, so the end of its run stands for the
+    /// last.
+    pub(crate) fn restore_last_messages(&mut self) {
+        for ((client, _), (connection, (run, _))) in self.order.publishers.first_messages() {
+            let (agent, _) = run;
+            if agent == self.agent
+                && let Some(last) = self.end_of(run).checked_sub(1)
+            {
+                self.order.publishers.note_last(client, (connection, (run, last)), &self.clock);
+            }
+        }
     }
 
     /// Withholds a session's messages until this agent has reached the positions that the session
@@ -297,10 +332,22 @@ impl State {
         }
     }
 
-    /// Whether a message is not delivered yet, and some agent may still supply it.
-    pub(super) fn is_coming(&mut self, (run, sequence): MessageId) -> bool {
+    /// Whether a message has yet to be delivered or given up. Starts to fetch it if so.
+    fn is_missing(&mut self, (run, sequence): MessageId) -> bool {
         let stream = self.extend_stream(run, sequence.saturating_add(1));
-        stream.is_some_and(|it| it.next <= Some(sequence)) && !self.is_stuck(run)
+        stream.is_some_and(|it| it.next <= Some(sequence))
+    }
+
+    /// Whether a message is missing, and a reachable agent may still supply it.
+    fn is_coming(&mut self, id @ (run, _): MessageId) -> bool {
+        self.is_missing(id) && !self.is_stuck(run)
+    }
+
+    /// Whether later messages of its publisher must wait for a message: it is coming, or its agent
+    /// will probably supply it after a restart or a congestion.
+    pub(super) fn is_awaited(&mut self, id: MessageId) -> bool {
+        let (run @ (agent, _), _) = id;
+        self.is_missing(id) && (!self.is_stuck(run) || self.is_expected_back(agent))
     }
 }
 

@@ -92,6 +92,10 @@ impl Outbox {
         self.added_bytes() - self.sent.bytes
     }
 
+    pub(super) const fn message_count(&self) -> u64 {
+        self.sequence
+    }
+
     pub(super) const fn sent_messages(&self) -> u64 {
         self.sent.messages
     }

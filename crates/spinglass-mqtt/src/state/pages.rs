@@ -11,7 +11,7 @@ use super::cache::Batch;
 use super::catch_up::Attempts;
 use super::copies::CopyRecord;
 use super::excerpts::{Excerpter, Source};
-use crate::protocol::batch::Content;
+use crate::protocol::batch::{Content, Numbered};
 use crate::protocol::calls::{Fetch, Page, Position};
 use crate::protocol::wire::{MessageId, RunId, Stamp};
 
@@ -61,7 +61,7 @@ impl State {
 
     /// The end of what this agent can supply of a stream. Its own batches from before a crash are
     /// in the history before they are delivered.
-    fn end_of(&self, run: RunId) -> u64 {
+    pub(super) fn end_of(&self, run: RunId) -> u64 {
         self.inbound.streams.get(&run).map_or(0, |it| it.next.unwrap_or(0).max(it.recovered))
     }
 
@@ -174,7 +174,7 @@ impl State {
     /// clock. If the sessions were saved before it, they will get its messages by a fetch.
     pub(crate) fn recover_batch(&mut self, record: &GatewayRecord, age_ms: u64) {
         let parsed = Batch::parse(self.agent, record.bytes.clone(), self.clock.before(age_ms));
-        let Some((mut batch, _)) = parsed else { return };
+        let Some((mut batch, content)) = parsed else { return };
         let (run, end) = (batch.run, batch.end);
         // The clock may have been set back, and runs must not share a stream.
         self.run = self.run.max(run.1.saturating_add(1));
@@ -184,6 +184,11 @@ impl State {
         // A read may begin long before its first record, which would falsify later times.
         let index = record.from.max(record.made.saturating_sub(RECORDING_NANOS_MAX));
         self.outbox.bookmarks.on_recorded(&batch, index);
+        for Numbered { sequence, envelope, author } in content.messages {
+            if let Some(author) = author {
+                self.order.publishers.recover(author, &envelope.message.topic, (run, sequence));
+            }
+        }
         if end <= self.end_of(run) {
             return;
         }

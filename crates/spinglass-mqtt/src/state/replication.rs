@@ -247,8 +247,11 @@ impl State {
         may_answer
     }
 
-    /// Whether one of these agents may have a session of the client.
-    pub(super) fn may_have_session_at(&self, client: ClientKey, agents: &[AgentId]) -> bool {
+    /// Whether one of these agents may have a session of the client, or its last message.
+    pub(super) fn may_have_client_at(&self, client: ClientKey, agents: &[AgentId]) -> bool {
+        if agents.is_empty() {
+            return false;
+        }
         let is_unfetched = |((agent, _), it): (&RunId, &Source)| {
             agents.contains(agent) && it.completed < Some(it.announced)
         };
@@ -256,7 +259,9 @@ impl State {
             || self.sessions.contains(client)
             || self.latest_connection(client) > 0
             || self.replication.newcomers.may_contain(client)
+            || self.order.publishers.last_message(client).is_some()
             || self.replication.sources.iter().any(is_unfetched)
+            || agents.iter().any(|agent| self.is_behind(*agent))
     }
 
     /// Whether a client may have used its session at agents that are about to be heard again. A
@@ -266,6 +271,12 @@ impl State {
         let lost = || sources.keys().filter(|run| self.is_lost(**run)).count();
         self.replicas.peek(client).is_some()
             && (!hold.agents.is_empty() || lost() > self.agent_count())
+    }
+
+    /// Whether any known run of an agent has answered a call, so that a direct path to it exists.
+    pub(super) fn has_answered(&self, agent: AgentId) -> bool {
+        let mut sources = self.replication.sources.range((agent, 0)..=(agent, Stamp::MAX));
+        sources.any(|(_, source)| source.clocks.is_some())
     }
 
     /// Notes the revision in a heartbeat.

@@ -224,7 +224,7 @@ impl State {
         loop {
             let id =
                 self.inbound.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.pop()?;
-            if id.0 != run && self.is_coming(id) {
+            if id.0 != run && self.is_awaited(id) {
                 self.inbound.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.push(id);
                 return Some(());
             }
@@ -359,6 +359,7 @@ impl State {
         for (at, (published_ms, run)) in idle.into_iter().enumerate() {
             if at < excess || self.clock.age(published_ms) > IDLE_MAX_MS {
                 self.inbound.streams.remove(&run);
+                self.order.publishers.forget_stream(run);
                 // Or its messages would be fetched again, when another agent lists the stream.
                 self.inbound.owed_since_ms = self.inbound.owed_since_ms.max(published_ms + 60_000);
             }

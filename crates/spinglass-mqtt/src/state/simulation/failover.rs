@@ -32,9 +32,15 @@ impl World {
         }
     }
 
-    fn publish_as_switch(&mut self, at: usize, messages: &[(&str, &str)]) {
-        let link =
-            self.try_connect(at, Connect { clean_start: true, ..connect("switch") }).unwrap();
+    pub(super) fn publish_as_switch(&mut self, at: usize, messages: &[(&str, &str)]) {
+        let login = Connect { clean_start: true, ..connect("switch") };
+        let attempt = |number| {
+            if number > 0 {
+                self.run(100);
+            }
+            self.try_connect(at, login.clone())
+        };
+        let link = (0..100).find_map(attempt).expect("the switch is admitted");
         for (topic, payload) in messages {
             self.process(at).state.publish(&link, message(topic, payload), None).unwrap();
         }

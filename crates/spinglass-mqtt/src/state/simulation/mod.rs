@@ -5,6 +5,7 @@ mod failover;
 mod history;
 mod holes;
 mod regions;
+mod restarts;
 mod roaming;
 mod sessions;
 mod spool;

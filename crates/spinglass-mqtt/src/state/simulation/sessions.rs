@@ -24,18 +24,23 @@ impl World {
         self.try_connect(at, persistent(id))
     }
 
+    /// Makes one attempt to find a client's session. Returns whether the search is over.
+    pub(super) fn search(&mut self, at: usize, login: &Connect) -> bool {
+        let Some(mut search) = self.process(at).state.begin_search(login) else { return true };
+        let mut answers = Vec::new();
+        for (agent, call) in &search.calls {
+            match self.ask(at, *agent, call) {
+                Some(answer) => answers.push(answer),
+                None => search.failed.push(*agent),
+            }
+        }
+        self.process(at).state.finish_search(search, login, answers, false)
+    }
+
     pub(super) fn try_connect(&mut self, at: usize, login: Connect) -> Option<Arc<Link>> {
         let process = self.machines[at].process.as_mut()?;
-        (process.state.clock.ticks > 20).then_some(())?;
-        if let Some(mut search) = process.state.begin_search(&login) {
-            let mut answers = Vec::new();
-            for (agent, call) in &search.calls {
-                match self.ask(at, *agent, call) {
-                    Some(answer) => answers.push(answer),
-                    None => search.failed.push(*agent),
-                }
-            }
-            self.process(at).state.finish_search(search, &login, answers, false).then_some(())?;
+        if process.state.clock.ticks <= 20 || !self.search(at, &login) {
+            return None;
         }
         while self.process(at).state.awaits_message_of(client_key(None, &login.id)) {
             self.run(100);
@@ -61,7 +66,14 @@ impl World {
 
     /// Stops an agent cleanly. Another one takes its sessions.
     pub(super) fn stop(&mut self, at: usize) {
-        self.process(at).state.stop();
+        let state = &mut self.process(at).state;
+        state.stop();
+        let (run, messages) = ((state.agent, state.run), state.own_last_messages());
+        for agent in state.staying_agents() {
+            if let Some(other) = self.callee(at, agent) {
+                other.receive_last_messages(run, &messages);
+            }
+        }
         for attempt in 0..50 {
             let agents = self.process(at).state.successors();
             let Some(&to) = agents.get(attempt % agents.len().max(1)) else { break };

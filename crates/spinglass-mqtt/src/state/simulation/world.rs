@@ -67,6 +67,14 @@ impl Process {
     }
 }
 
+#[derive(Default, PartialEq, Eq)]
+pub(super) enum Network {
+    #[default]
+    Free,
+    /// The machine's heartbeats and urgent calls get through, but none of its messages.
+    Congested,
+}
+
 #[derive(Default)]
 pub(super) struct Machine {
     pub(super) process: Option<Process>,
@@ -76,6 +84,7 @@ pub(super) struct Machine {
     pub(super) segments: BTreeMap<SegmentId, Vec<SessionRecord>>,
     pub(super) region: u32,
     pub(super) side: u64,
+    pub(super) network: Network,
     pub(super) skew_ms: u64,
     /// The message batches in flight to this simulated machine, by sending machine, each with its
     /// send time.
@@ -217,6 +226,7 @@ impl World {
         for record in machine.history.read(state.recovery_index()) {
             state.recover_batch(&record, self.ms - record.made / 1_000_000);
         }
+        state.restore_last_messages();
         machine.sessions = state.take_unsaved_sessions(true);
         machine.inbox.clear();
         machine.disk = state.take_unsaved(true);
@@ -265,9 +275,10 @@ impl World {
     fn receive(&mut self, at: usize, process: &mut Process) {
         for from in 0..self.machines.len() {
             let is_connected = self.machines[from].side == self.machines[at].side;
+            let is_free = self.machines[from].network == Network::Free;
             let batches = self.machines[at].inbox.entry(from).or_default();
             batches.retain(|(sent_ms, _)| self.ms < sent_ms + self.repair_ms);
-            if is_connected && self.rng.below(3) > 0 {
+            if is_connected && is_free && self.rng.below(3) > 0 {
                 for (_, batch) in std::mem::take(batches) {
                     if self.loss_percent > 0 && self.rng.below(100) < self.loss_percent {
                         continue;
@@ -298,7 +309,7 @@ impl World {
     }
 
     /// Returns the broker state of `agent` if it is running and reachable from machine `from`.
-    fn callee(&mut self, from: usize, agent: AgentId) -> Option<&mut State> {
+    pub(super) fn callee(&mut self, from: usize, agent: AgentId) -> Option<&mut State> {
         let (side, machine) = (self.machines[from].side, &mut self.machines[agent as usize]);
         machine.process.as_mut().filter(|_| machine.side == side).map(|it| &mut it.state)
     }
@@ -340,10 +351,11 @@ impl World {
     ) -> Option<Page> {
         self.machines[at].fetches += 1;
         let side = self.machines[at].side;
-        let Machine { process, history, side: its_side, .. } = &mut self.machines[agent as usize];
+        let Machine { process, history, side: its_side, network, .. } =
+            &mut self.machines[agent as usize];
         let holder = match process {
             _ if agent as usize == at => state,
-            Some(process) if *its_side == side => &mut process.state,
+            Some(process) if *its_side == side && *network == Network::Free => &mut process.state,
             _ => return None,
         };
         holder.seal_batch();

@@ -15,6 +15,7 @@ mod lock_holders;
 mod lone_member;
 mod many_members;
 mod many_topics;
+mod mqtt_publishers;
 mod mqtt_readers;
 mod mqtt_sessions;
 mod narrow_link;

@@ -14,12 +14,12 @@ use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
 
 const S: Duration = Duration::from_secs(1);
 
-fn link(round_trip_ms: u64, kbit: u32) -> Link {
+pub(super) fn link(round_trip_ms: u64, kbit: u32) -> Link {
     let (round_trip, byte_time) = (Duration::from_millis(round_trip_ms), S / 125 / kbit);
     Link { round_trip, byte_time, is_duplex: true, queue: Some(S / 5), ..Link::default() }
 }
 
-fn login(device: usize) -> Connect {
+pub(super) fn login(device: usize) -> Connect {
     let mut login = Connect::default();
     (login.id, login.rights, login.session_expiry) = (device.to_string(), Rights::all(), 86_400);
     login
