@@ -15,13 +15,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
 
 use anyhow::{Context as _, Error, Result, ensure};
-use spinglass::Node;
+use spinglass::{Node, Store};
 use spinglass_agent::child::{Child, Cleanup, shell};
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
 use super::events::{EventKind, EventSource, HandlerEvent, Machine};
-use super::positions::Positions;
+use super::positions::{Position, Positions};
 
 /// Maximum run time of a handler.
 const RUN_WITHIN: Duration = Duration::from_secs(30);
@@ -62,17 +62,28 @@ impl FromStr for Handler {
 }
 
 impl Handler {
-    /// The keys under which its positions are saved, by event. A handler that runs once in the
-    /// fleet has none, since other machines have run it meanwhile.
+    /// The keys under which its positions are saved, by event.
     fn position_keys(&self) -> BTreeMap<EventKind, String> {
         let mut keys = BTreeMap::new();
         for kind in self.kinds.iter().map(EventKind::canonical) {
-            if matches!(kind, EventKind::Topic(_)) && !self.is_once {
+            if matches!(kind, EventKind::Topic(_)) {
                 let key = format!("{kind}={}", self.command);
                 keys.insert(kind, key);
             }
         }
         keys
+    }
+
+    /// The parts that get a queue of their own. With `once`, topics resume only when the store
+    /// answers, and events of machines must not be missed meanwhile. Its lock serializes the parts.
+    fn parts(&self) -> Vec<Self> {
+        if !self.is_once {
+            return vec![self.clone()];
+        }
+        let is_topic = |kind: &EventKind| matches!(kind.canonical(), EventKind::Topic(_));
+        let (topics, machines): (Vec<_>, _) = self.kinds.iter().cloned().partition(is_topic);
+        let parts = [topics, machines].into_iter().filter(|kinds| !kinds.is_empty());
+        parts.map(|kinds| Self { kinds, ..self.clone() }).collect()
     }
 }
 
@@ -81,28 +92,35 @@ impl Handler {
 pub(super) fn serve(
     handlers: &[Handler],
     node: &Arc<Node>,
+    store: &Store,
     socket: &Path,
     positions: Option<PathBuf>,
     tasks: &mut JoinSet<()>,
 ) {
     let keys: Vec<_> = handlers.iter().flat_map(|it| it.position_keys().into_values()).collect();
     let positions = positions.map(|path| Arc::new(Positions::open(path, node.disk(), &keys)));
-    for handler in handlers {
-        let (handler, node) = (handler.clone(), Arc::clone(node));
-        tasks.spawn(serve_one(handler, node, socket.to_owned(), positions.clone()));
+    for handler in handlers.iter().flat_map(Handler::parts) {
+        let (node, store) = (Arc::clone(node), store.clone());
+        tasks.spawn(serve_one(handler, node, store, socket.to_owned(), positions.clone()));
     }
 }
 
 async fn serve_one(
     handler: Handler,
     node: Arc<Node>,
+    store: Store,
     socket: PathBuf,
     positions: Option<Arc<Positions>>,
 ) {
     let keys = handler.position_keys();
-    let resume = |kind: &EventKind| positions.as_ref()?.get(keys.get(kind)?);
+    if let Some(positions) = &positions {
+        for key in keys.values() {
+            once::skip_forgotten_runs(&handler.command, key, positions, &store).await;
+        }
+    }
+    let resume = |kind: &EventKind| Some(positions.as_ref()?.get(keys.get(kind)?)?.bookmark);
     let begun = EventSource::new(&node, handler.kinds.clone(), true, resume).await;
-    drop(node);
+    drop((node, store));
     let Ok(mut source) = begun else { return };
     let (mut queue, mut running) = (Queue::default(), JoinSet::new());
     loop {
@@ -118,19 +136,32 @@ async fn serve_one(
         {
             let key = batch.first().and_then(|it| keys.get(&it.kind.canonical())).cloned();
             let bookmark = batch.first().and_then(|it| it.bookmark.clone());
+            let id = batch.first().filter(|_| handler.is_once).map(|it| it.id.clone());
             let run = run_logged(handler.clone(), batch, source.own(), socket.clone());
             let positions = positions.clone();
             running.spawn(async move {
-                run.await;
+                let has_succeeded = run.await;
                 if let (Some(positions), Some(key), Some(bookmark)) = (positions, key, bookmark) {
-                    positions.set(key, &bookmark).await;
+                    // The store records only the runs that succeed.
+                    let last_run = if has_succeeded {
+                        id
+                    } else {
+                        positions.get(&key).and_then(|it| it.last_run)
+                    };
+                    positions.set(key, Position { bookmark, last_run }).await;
                 }
             });
         }
     }
 }
 
-async fn run_logged(handler: Handler, batch: Vec<HandlerEvent>, own: Machine, socket: PathBuf) {
+/// Runs a handler, and returns whether it has succeeded.
+async fn run_logged(
+    handler: Handler,
+    batch: Vec<HandlerEvent>,
+    own: Machine,
+    socket: PathBuf,
+) -> bool {
     let ran = if handler.is_once {
         once::run(&handler.command, &batch, &own, &socket).await
     } else {
@@ -139,12 +170,13 @@ async fn run_logged(handler: Handler, batch: Vec<HandlerEvent>, own: Machine, so
         run(command, &batch, &own, LOGGED_BYTES_MAX).await
     };
     match ran {
-        Ok((status, _)) if status.success() => (),
+        Ok((status, _)) if status.success() => return true,
         Ok((status, said)) => {
             tracing::warn!(said, "a handler failed ({status}): {}", handler.command);
         }
         Err(error) => tracing::warn!("a handler failed: {}: {error:#}", handler.command),
     }
+    false
 }
 
 /// Events queued while a handler runs: topic messages in order, and only the latest membership

@@ -300,7 +300,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     restore_services(&registry).await;
     options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
     let positions = join.state_sibling(".handlers");
-    handlers::serve(&options.on, &node, socket.path(), positions, &mut tasks);
+    handlers::serve(&options.on, &node, &store, socket.path(), positions, &mut tasks);
     if options.reloads() {
         let reload = Reload::new(options, agent.clone(), shared_keys, mqtt_endpoint)?;
         tasks.spawn(reload.on_hang_up());

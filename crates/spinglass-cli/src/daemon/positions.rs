@@ -2,7 +2,7 @@
 //!
 //! It is a JSON object. A key is an event and a command, as in `topic:deploy=COMMAND`, and its
 //! value is a [`Bookmark`]. So a handler whose command changes begins with the messages of that
-//! moment.
+//! moment. For a handler with `once`, a space and the id of its last completed run may follow.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -14,6 +14,14 @@ use spinglass_agent::bookmark::{Bookmark, now_ms};
 
 /// Commands may hold secrets.
 const FILE_MODE: u32 = 0o600;
+
+/// How far a handler has come in a topic.
+#[derive(Debug)]
+pub(super) struct Position {
+    pub(super) bookmark: Bookmark,
+    /// The last run of a handler with `once` that the store has recorded.
+    pub(super) last_run: Option<String>,
+}
 
 /// The positions of an agent's handlers.
 #[derive(Debug)]
@@ -48,16 +56,22 @@ impl Positions {
         Self { saver, content: Mutex::new(content) }
     }
 
-    pub(super) fn get(&self, key: &str) -> Option<Bookmark> {
+    pub(super) fn get(&self, key: &str) -> Option<Position> {
         let content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-        Bookmark::parse_saved(content.bookmarks.get(key)?)
+        let mut parts = content.bookmarks.get(key)?.splitn(2, ' ');
+        let bookmark = Bookmark::parse_saved(parts.next()?)?;
+        Some(Position { bookmark, last_run: parts.next().map(String::from) })
     }
 
     /// Moves a handler's position, and waits until that is saved.
-    pub(super) async fn set(&self, key: String, bookmark: &Bookmark) {
+    pub(super) async fn set(&self, key: String, position: Position) {
+        let text = match position.last_run {
+            Some(run) => format!("{} {run}", position.bookmark),
+            None => position.bookmark.to_string(),
+        };
         let revision = {
             let mut content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-            content.bookmarks.insert(key, bookmark.to_string());
+            content.bookmarks.insert(key, text);
             content.save(&self.saver);
             content.revision
         };

@@ -132,6 +132,8 @@ scenarios! {
         a_once_handler_runs_after_the_program_was_replaced
         a_handler_learns_of_a_gap
         a_handler_resumes_after_a_restart
+        a_once_handler_resumes_after_a_restart
+        a_once_handler_does_not_repeat_runs_that_the_store_has_forgotten
         retained_messages_and_items_outlive_a_crash
         keep_0_removes_retained_messages
         messages_that_a_full_disk_refused_are_a_gap_after_a_restart

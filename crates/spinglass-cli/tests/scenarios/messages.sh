@@ -105,6 +105,38 @@ test_a_handler_resumes_after_a_restart() {
     eventually prints 'first second third' xargs -a got
 }
 
+# Starts an agent whose handler with `once` does not finish "second" before the file `go` exists.
+start_once_handler() {
+    # shellcheck disable=SC2016
+    agent a --data-dir a --on 'topic:t,once=text=$(cat); echo $text >>begun
+        while [ $text = second ] && [ ! -e go ]; do sleep 0.1; done; echo $text >>got'
+}
+
+stop_once_handler_with_a_queue() {
+    start_once_handler
+    send t first
+    send t second
+    send t third
+    eventually prints 'first second' xargs -a begun
+    stop a
+    touch go
+}
+
+test_a_once_handler_resumes_after_a_restart() {
+    stop_once_handler_with_a_queue
+    start_once_handler
+    send t fourth
+    eventually prints 'first second third fourth' xargs -a got
+}
+
+test_a_once_handler_does_not_repeat_runs_that_the_store_has_forgotten() {
+    stop_once_handler_with_a_queue
+    sed -i 's/ topic:t [0-9a-f]* / topic:t forgotten /' a/state.handlers
+    start_once_handler
+    send t fourth
+    eventually prints 'first fourth' xargs -a got
+}
+
 test_retained_messages_and_items_outlive_a_crash() {
     agent a --data-dir a
     printf '%s\n' colour=red size=9 colour=blue | spinglass send --keep-latest = settings

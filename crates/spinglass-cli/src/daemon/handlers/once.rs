@@ -10,11 +10,13 @@ use std::process::ExitStatus;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
+use spinglass::{Locked, Store};
+use spinglass_agent::bookmark::{Bookmark, now_ms};
 use spinglass_agent::child::Cleanup;
 use tokio::process::Command;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::{HandlerEvent, LOGGED_BYTES_MAX, Machine, finish, spawn};
+use super::{HandlerEvent, LOGGED_BYTES_MAX, Machine, Position, Positions, finish, spawn};
 
 /// How long a `once` handler waits for its lock, which another machine's run or a missing quorum
 /// may delay.
@@ -56,10 +58,47 @@ pub(super) async fn run(
     }
 }
 
+/// Moves the position under `key` to the present, if the store has forgotten its last run.
+///
+/// The store forgets runs in their order. So if it remembers that one, it remembers all that other
+/// machines have done since, and the handler can resume without repeating any.
+pub(super) async fn skip_forgotten_runs(
+    command: &str,
+    key: &str,
+    positions: &Positions,
+    store: &Store,
+) {
+    let Some(last_run) = positions.get(key).and_then(|it| it.last_run) else { return };
+    let (name, bookmark) = (lock_name(command), Bookmark::new(now_ms()));
+    let mut attempts = 0_u64;
+    let locked = loop {
+        match store.lock(&name, false, Some(&last_run)).await {
+            Ok(locked) => break locked,
+            Err(error) if attempts == 0 => {
+                tracing::warn!("a handler waits for the store: {command}: {error}");
+            }
+            Err(_) => (),
+        }
+        attempts += 1;
+        sleep(RETRY_INTERVAL).await;
+    };
+    if !matches!(locked, Locked::WasDone) {
+        tracing::warn!(
+            "a handler skips the messages from before this start, since the store no longer knows \
+             which have run: {command}"
+        );
+        positions.set(key.into(), Position { bookmark, last_run: None }).await;
+    }
+}
+
+fn lock_name(command: &str) -> String {
+    format!("on/{}", blake3::hash(command.as_bytes()).to_hex())
+}
+
 /// Builds the `spinglass lock --once` invocation that wraps `command`. It prints an empty line when
 /// `command` starts.
 fn locked(command: &str, event: &str) -> Command {
-    let name = format!("on/{}", blake3::hash(command.as_bytes()).to_hex());
+    let name = lock_name(command);
     let script = format!(
         r#"echo; sh -c "$0" || {{ code=$?; trap '' PIPE; echo "exit code $code"; exit {FAILED}; }}"#
     );
