@@ -114,3 +114,47 @@ impl Changes {
         take(&mut self.proofs)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::table::object::tests::Checksum;
+    use crate::table::{Row, ZonePath};
+    use crate::wire::table::row::{Draft, Version};
+
+    fn row(kind: Kind, is_removed: bool) -> Arc<TableRow> {
+        let version = Version { incarnation: Incarnation(7), counter: 1 };
+        let (zone, attributes) = (ZonePath::root(), Row::default());
+        let draft = Draft { kind, zone, version, issued_ms: 0, is_removed, attributes };
+        Arc::new(draft.sign(&mut Checksum).unwrap())
+    }
+
+    #[test]
+    fn merged_and_dropped_rows_raise_the_revision_but_only_merged_ones_are_news() {
+        let (mut changes, row) = (Changes::new(), row(Kind::Zone, false));
+        changes.on_merged(&row);
+        assert_eq!((changes.revision(), changes.has_news()), (1, true));
+        changes.on_passed_on();
+        changes.on_dropped(&row);
+        assert_eq!((changes.revision(), changes.has_news()), (2, false));
+    }
+
+    #[test]
+    fn each_directive_is_taken_once() {
+        let mut changes = Changes::new();
+        for kind in [Kind::Agent, Kind::Order, Kind::Function] {
+            changes.on_merged(&row(kind, false));
+        }
+        assert!(changes.take_directives().iter().map(|row| row.kind()).eq([Kind::Order]));
+        assert!(changes.take_directives().is_empty());
+    }
+
+    #[test]
+    fn only_an_agent_that_was_removed_counts_as_departed() {
+        let (mut changes, removed) = (Changes::new(), row(Kind::Agent, true));
+        for row in [&row(Kind::Agent, false), &row(Kind::Function, true), &removed] {
+            changes.on_dropped(row);
+        }
+        assert_eq!(changes.take_departed(), [(removed.member(), Incarnation(7))]);
+    }
+}

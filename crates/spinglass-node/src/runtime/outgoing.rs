@@ -177,3 +177,55 @@ impl Outgoing {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::net::SocketAddr;
+
+    use spinglass_core::crypto::Salt;
+    use spinglass_core::table::ZonePath;
+    use spinglass_core::{Config, Identity, Incarnation, Instant, Now};
+    use spinglass_sim::crypto::{Oracle, SimCrypto};
+
+    use super::*;
+    use crate::runtime::inbox::Caller;
+
+    fn node() -> CoreNode {
+        let identity = Identity {
+            incarnation: Incarnation(1),
+            salt: Salt([0; 16]),
+            address: SocketAddr::from(([10, 0, 0, 1], 1)),
+            region: ZonePath::root(),
+            name: String::new(),
+        };
+        let crypto = Box::new(SimCrypto::new(&Oracle::new(1), 1, 0));
+        let now = Now { monotonic: Instant::START, wall_ms: 0 };
+        CoreNode::new(Config::lan().check().unwrap(), identity, crypto, 1, Vec::new(), now).unwrap()
+    }
+
+    #[test]
+    fn an_empty_message_counts_as_unsent_and_holds_the_inbox_back_until_the_core_has_it() {
+        let (node, inbox, mut outgoing) = (node(), Inbox::default(), Outgoing::default());
+        let topic = TopicId([0; 8]);
+        assert_eq!(outgoing.unsent_bytes(&inbox, &node), 0);
+        inbox.publish(topic, Draft::from(Vec::new()), Caller::NonBlocking).unwrap();
+        assert!(outgoing.unsent_bytes(&inbox, &node) > 0 && outgoing.capacity(&node).bytes > 0);
+        outgoing.take(&inbox, &node, &mut VecDeque::new());
+        assert!(outgoing.topics().eq([topic]));
+        assert!(outgoing.unsent_bytes(&inbox, &node) > 0);
+        assert_eq!(outgoing.capacity(&node).bytes, 0);
+    }
+
+    #[test]
+    fn callers_that_have_stopped_waiting_for_a_flush_do_not_pile_up() {
+        let mut outgoing = Outgoing::default();
+        for _ in 0..3 {
+            outgoing.add_flush(oneshot::channel().0);
+        }
+        let (done, mut flushed) = oneshot::channel();
+        outgoing.add_flush(done);
+        assert_eq!(outgoing.flushes.len(), 1);
+        outgoing.finish_flushes();
+        assert_eq!((flushed.try_recv(), outgoing.has_flushes()), (Ok(()), false));
+    }
+}

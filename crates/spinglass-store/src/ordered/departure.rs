@@ -63,3 +63,20 @@ impl Departure {
         Some(since + time.max(rtt * LEAVE_ROUND_TRIPS))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use spinglass_order::{MemberIncarnation, Settings};
+
+    use super::*;
+
+    #[test]
+    fn a_member_without_a_vote_waits_briefly_from_its_first_request_to_leave() {
+        let protocol = Protocol::new(MemberIncarnation::default(), Settings::default());
+        let (mut departure, start) = (Departure::default(), Duration::from_secs(100));
+        assert_eq!(departure.deadline(&protocol), None);
+        assert!(departure.begin(start));
+        assert!(!departure.begin(start + Duration::from_secs(1)));
+        assert_eq!(departure.deadline(&protocol), Some(start + LEAVE_TIME));
+    }
+}

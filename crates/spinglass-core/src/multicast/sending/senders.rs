@@ -128,3 +128,69 @@ impl Senders {
         self.queue.next_turn(is_urgent)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::multicast::subscription::start::SendLog;
+    use crate::time::Instant;
+    use crate::{Draft, StreamId};
+
+    fn topic(number: u8) -> TopicId {
+        TopicId([number; 8]).plain()
+    }
+
+    fn with_topics(numbers: impl IntoIterator<Item = u8>) -> Senders {
+        let mut senders = Senders::default();
+        for number in numbers {
+            let stream = StreamId { topic: topic(number), ..StreamId::default() };
+            senders.insert(Box::new(Sender::new(stream, 0, SendLog::default())));
+        }
+        senders
+    }
+
+    fn push(senders: &mut Senders, number: u8) {
+        let draft = Draft::from(alloc::vec![0; 100]);
+        senders.change(topic(number), |sender| sender.push(draft, Instant::START)).unwrap();
+    }
+
+    #[test]
+    fn the_queue_lists_exactly_the_senders_with_waiting_messages() {
+        let mut senders = with_topics([1, 2]);
+        assert!(senders.queue().is_empty());
+        push(&mut senders, 2);
+        push(&mut senders, 2);
+        assert!(senders.queue().topics().eq([topic(2)]));
+        assert_eq!(senders.queue().bytes(), senders.get(topic(2)).unwrap().waiting());
+        assert_eq!(senders.take_all().len(), 2);
+        assert!(senders.is_empty() && senders.queue().is_empty());
+    }
+
+    #[test]
+    fn a_sender_with_waiting_messages_is_not_removed() {
+        let mut senders = with_topics([1, 2]);
+        push(&mut senders, 2);
+        assert!(senders.remove_idle(topic(1)).is_some());
+        assert!(senders.remove_idle(topic(2)).is_none());
+        assert_eq!([1, 2].map(|number| senders.contains(topic(number))), [false, true]);
+    }
+
+    #[test]
+    fn only_settings_that_differ_from_the_defaults_are_kept() {
+        let mut senders = Senders::default();
+        senders.configure(topic(1), |settings| settings.stretch += 1);
+        assert_eq!(senders.settings.len(), 1);
+        senders.configure(topic(1), |settings| settings.stretch -= 1);
+        assert!(senders.settings.is_empty());
+    }
+
+    #[test]
+    fn the_latest_topics_are_bounded_and_listed_once() {
+        let mut senders = with_topics(0..100);
+        for number in (0..100).chain([90]) {
+            senders.note_published(topic(number));
+        }
+        let latest = senders.latest().map(|sender| sender.stream().topic);
+        assert!(latest.eq((0..100).rev().take(LATEST_TOPICS_MAX).map(topic)));
+    }
+}
