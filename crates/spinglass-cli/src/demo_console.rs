@@ -121,12 +121,18 @@ struct Lab {
     seed: u64,
     sleepers: Sleepers,
     sleeping: Vec<usize>,
-    /// Each member's progress at the last poll, and the time of its report.
-    before: Vec<(Progress, Instant)>,
+    /// Each member's report at the last poll.
+    before: Vec<Report>,
     /// Recent samples of the mean delivery rate of the periodically paused members, for a moving
     /// average.
     bursts: VecDeque<f64>,
     moments: VecDeque<Moment>,
+}
+
+/// A member's progress, and when it was reported.
+struct Report {
+    progress: Progress,
+    at: Instant,
 }
 
 impl Lab {
@@ -172,8 +178,8 @@ impl Lab {
     /// Appends a sample of delivery, repair and gap rates, computed from the members' latest
     /// progress reports.
     fn sample(&mut self, processes: &Processes) {
-        let now: Vec<(Progress, Instant)> =
-            processes.progress_with_times().map(|(progress, at)| (progress.clone(), at)).collect();
+        let reports = processes.progress_with_times();
+        let now = reports.map(|(progress, at)| Report { progress: progress.clone(), at }).collect();
         let before = std::mem::replace(&mut self.before, now);
         if before.is_empty() {
             return;
@@ -183,7 +189,8 @@ impl Lab {
             receivers.partition(|(member, _)| self.sleeping.contains(member));
         let grown = |of: fn(&Progress) -> u64| {
             let pairs = sleepers.iter().chain(&healthy);
-            let grown = pairs.map(|(_, (now, before))| of(&now.0).saturating_sub(of(&before.0)));
+            let grown = pairs
+                .map(|(_, (now, before))| of(&now.progress).saturating_sub(of(&before.progress)));
             grown.sum::<u64>() as f64 / BIN.as_secs_f64()
         };
         let rates: Vec<f64> = healthy.iter().map(|(_, (now, before))| rate(now, before)).collect();
@@ -224,14 +231,14 @@ fn put_to_sleep(processes: &Processes, sleeping: &[usize], knobs: Knobs, seed: u
     Sleepers::start(pids, knobs.asleep, seed)
 }
 
-fn delivered((now, _): &(Progress, Instant), (before, _): &(Progress, Instant)) -> u64 {
-    now.messages.saturating_sub(before.messages)
+const fn delivered(now: &Report, before: &Report) -> u64 {
+    now.progress.messages.saturating_sub(before.progress.messages)
 }
 
 /// Messages per second that a healthy member delivered between two reports.
-fn rate(now: &(Progress, Instant), before: &(Progress, Instant)) -> f64 {
+fn rate(now: &Report, before: &Report) -> f64 {
     // Delayed reports arrive close together, but each still covers a whole interval.
     let least = Duration::from_millis(PROGRESS_MS);
-    let time = now.1.duration_since(before.1).max(least);
+    let time = now.at.duration_since(before.at).max(least);
     delivered(now, before) as f64 / time.as_secs_f64()
 }

@@ -344,7 +344,7 @@ impl Crypto for SimCrypto {
             Some(Trust::Authority(trusted)) => {
                 papers::verify(&self.oracle, *trusted, chain, wall_s)
             }
-            Some(Trust::Everybody(own)) => papers::believe(chain, (own, self.own)),
+            Some(Trust::Everybody(own)) => papers::believe(chain, own, self.own),
         };
         claims.map(|claims| Claims { hash: self.hash(Domain::Certificate, chain.leaf()), ..claims })
     }

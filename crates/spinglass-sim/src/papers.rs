@@ -183,9 +183,9 @@ pub(crate) fn verify(
 
 /// Accepts a certificate chain without verifying it, as a lying member does. The liar's own chain
 /// in `own` is taken to certify the liar's key.
-pub(crate) fn believe(chain: &Chain, own: (&Chain, PublicKey)) -> Result<Claims, Refusal> {
+pub(crate) fn believe(chain: &Chain, own: &Chain, own_key: PublicKey) -> Result<Claims, Refusal> {
     let (_, paper) = read(chain.leaf()).map_err(|_| Refusal::Malformed)?;
-    let public_key = if chain.leaf() == own.0.leaf() { own.1 } else { paper.public_key };
+    let public_key = if chain.leaf() == own.leaf() { own_key } else { paper.public_key };
     let name = paper.name;
     let scope = Scope { domain: name.domain().clone(), zone: name.zone().clone() };
     let (hash, not_before, not_after) = (Default::default(), 0, u64::MAX);

@@ -1,6 +1,7 @@
 //! The functions of one row, with their names, arguments and results.
 
 use alloc::string::String;
+use core::ops::RangeInclusive;
 
 use crate::kinds::Kinds;
 
@@ -53,10 +54,17 @@ const fn signature(
     name: &'static str,
     scalar: Scalar,
     takes: &'static [Kinds],
-    arguments: (usize, usize),
+    arguments: RangeInclusive<usize>,
     gives: Kinds,
 ) -> Signature {
-    Signature { name, scalar, takes, arguments_min: arguments.0, arguments_max: arguments.1, gives }
+    Signature {
+        name,
+        scalar,
+        takes,
+        arguments_min: *arguments.start(),
+        arguments_max: *arguments.end(),
+        gives,
+    }
 }
 
 const ANY: &[Kinds] = &[Kinds::ANY];
@@ -65,38 +73,32 @@ const TEXT: &[Kinds] = &[Kinds::TEXT];
 
 /// The signatures of all SQL scalar functions, sorted by name.
 pub(crate) const SIGNATURES: [Signature; 26] = [
-    signature("ABS", Scalar::Abs, NUMBER, (1, 1), Kinds::NUMBER),
-    signature("BLOOM_HAS", Scalar::BloomHas, &[Kinds::BYTES, Kinds::ANY], (2, 2), Kinds::BOOL),
-    signature("CEIL", Scalar::Ceil, NUMBER, (1, 1), Kinds::NUMBER),
-    signature("COALESCE", Scalar::Coalesce, ANY, (2, MANY), Kinds::ANY),
-    signature("CONTAINS", Scalar::Contains, &[Kinds::RUN, Kinds::ANY], (2, 2), Kinds::BOOL),
-    signature("ELEMENT", Scalar::Element, &[Kinds::LIST, Kinds::NUMBER], (2, 2), Kinds::ANY),
-    signature("EXP", Scalar::Exp, NUMBER, (1, 1), Kinds::FLOAT),
-    signature("FLOOR", Scalar::Floor, NUMBER, (1, 1), Kinds::NUMBER),
-    signature("GREATEST", Scalar::Greatest, ANY, (2, MANY), Kinds::ANY),
-    signature("IFNULL", Scalar::Coalesce, ANY, (2, 2), Kinds::ANY),
-    signature("LEAST", Scalar::Least, ANY, (2, MANY), Kinds::ANY),
-    signature("LENGTH", Scalar::Length, &[Kinds::LONG], (1, 1), Kinds::INT),
-    signature("LN", Scalar::Ln, NUMBER, (1, 1), Kinds::FLOAT),
-    signature("LOWER", Scalar::Lower, TEXT, (1, 1), Kinds::TEXT),
-    signature("NULLIF", Scalar::NullIf, ANY, (2, 2), Kinds::ANY),
-    signature("POW", Scalar::Pow, NUMBER, (2, 2), Kinds::FLOAT),
-    signature("POWER", Scalar::Pow, NUMBER, (2, 2), Kinds::FLOAT),
-    signature("REPLACE", Scalar::Replace, TEXT, (3, 3), Kinds::TEXT),
-    signature("ROUND", Scalar::Round, NUMBER, (1, 2), Kinds::FLOAT),
-    signature("SQRT", Scalar::Sqrt, NUMBER, (1, 1), Kinds::FLOAT),
-    signature("STARTS_WITH", Scalar::StartsWith, TEXT, (2, 2), Kinds::BOOL),
-    signature("SUBSTR", Scalar::Substr, &[Kinds::TEXT, Kinds::NUMBER], (2, 3), Kinds::TEXT),
-    signature(
-        "TIME_BUCKET",
-        Scalar::TimeBucket,
-        &[Kinds::NUMBER, Kinds::TIME],
-        (2, 2),
-        Kinds::TIME,
-    ),
-    signature("TRIM", Scalar::Trim, TEXT, (1, 2), Kinds::TEXT),
-    signature("TYPEOF", Scalar::TypeOf, ANY, (1, 1), Kinds::TEXT),
-    signature("UPPER", Scalar::Upper, TEXT, (1, 1), Kinds::TEXT),
+    signature("ABS", Scalar::Abs, NUMBER, 1..=1, Kinds::NUMBER),
+    signature("BLOOM_HAS", Scalar::BloomHas, &[Kinds::BYTES, Kinds::ANY], 2..=2, Kinds::BOOL),
+    signature("CEIL", Scalar::Ceil, NUMBER, 1..=1, Kinds::NUMBER),
+    signature("COALESCE", Scalar::Coalesce, ANY, 2..=MANY, Kinds::ANY),
+    signature("CONTAINS", Scalar::Contains, &[Kinds::RUN, Kinds::ANY], 2..=2, Kinds::BOOL),
+    signature("ELEMENT", Scalar::Element, &[Kinds::LIST, Kinds::NUMBER], 2..=2, Kinds::ANY),
+    signature("EXP", Scalar::Exp, NUMBER, 1..=1, Kinds::FLOAT),
+    signature("FLOOR", Scalar::Floor, NUMBER, 1..=1, Kinds::NUMBER),
+    signature("GREATEST", Scalar::Greatest, ANY, 2..=MANY, Kinds::ANY),
+    signature("IFNULL", Scalar::Coalesce, ANY, 2..=2, Kinds::ANY),
+    signature("LEAST", Scalar::Least, ANY, 2..=MANY, Kinds::ANY),
+    signature("LENGTH", Scalar::Length, &[Kinds::LONG], 1..=1, Kinds::INT),
+    signature("LN", Scalar::Ln, NUMBER, 1..=1, Kinds::FLOAT),
+    signature("LOWER", Scalar::Lower, TEXT, 1..=1, Kinds::TEXT),
+    signature("NULLIF", Scalar::NullIf, ANY, 2..=2, Kinds::ANY),
+    signature("POW", Scalar::Pow, NUMBER, 2..=2, Kinds::FLOAT),
+    signature("POWER", Scalar::Pow, NUMBER, 2..=2, Kinds::FLOAT),
+    signature("REPLACE", Scalar::Replace, TEXT, 3..=3, Kinds::TEXT),
+    signature("ROUND", Scalar::Round, NUMBER, 1..=2, Kinds::FLOAT),
+    signature("SQRT", Scalar::Sqrt, NUMBER, 1..=1, Kinds::FLOAT),
+    signature("STARTS_WITH", Scalar::StartsWith, TEXT, 2..=2, Kinds::BOOL),
+    signature("SUBSTR", Scalar::Substr, &[Kinds::TEXT, Kinds::NUMBER], 2..=3, Kinds::TEXT),
+    signature("TIME_BUCKET", Scalar::TimeBucket, &[Kinds::NUMBER, Kinds::TIME], 2..=2, Kinds::TIME),
+    signature("TRIM", Scalar::Trim, TEXT, 1..=2, Kinds::TEXT),
+    signature("TYPEOF", Scalar::TypeOf, ANY, 1..=1, Kinds::TEXT),
+    signature("UPPER", Scalar::Upper, TEXT, 1..=1, Kinds::TEXT),
 ];
 
 /// Looks up a scalar function's signature by name, ignoring case.

@@ -74,7 +74,7 @@ impl Node {
             return Ok(());
         }
         let cx = &mut query_cx!(self, now);
-        let taken = self.queries.on_message((from.id, from.address), message, cx);
+        let taken = self.queries.on_message(from.id, from.address, message, cx);
         self.set_query_timer();
         taken
     }

@@ -101,7 +101,8 @@ impl Sealer<'_> {
             let begun =
                 if more.is_empty() { link.begin(false, buffer) } else { link.begin_jumbo(buffer) };
             for packet in core::iter::once(&first).chain(&more) {
-                frame::put_packet_with(self.kind, buffer, |body| packet.encode(body));
+                let (kind, role) = self.kind;
+                frame::put_packet_with(kind, role, buffer, |body| packet.encode(body));
                 (taken.packets, taken.bytes) =
                     (taken.packets + 1, taken.bytes + cost(packet.len()));
             }

@@ -120,9 +120,9 @@ impl Node {
     pub(crate) fn remove_lost_zone(&mut self, now: Now, zone: &ZonePath) -> Result<(), SetError> {
         self.input(now, |node| {
             let removal = node.table.removal_of(zone);
-            let removal = removal.ok_or_else(|| SetError::NotOnPath(zone.clone()))?;
-            node.may_install(&removal.0, &removal.1)?;
-            node.table.remove_lost(&removal, &mut table_cx!(node, now.wall_ms))
+            let (parent, name) = removal.ok_or_else(|| SetError::NotOnPath(zone.clone()))?;
+            node.may_install(&parent, &name)?;
+            node.table.remove_lost(&parent, &name, &mut table_cx!(node, now.wall_ms))
         })
     }
 

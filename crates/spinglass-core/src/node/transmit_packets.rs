@@ -339,8 +339,8 @@ impl Node {
         for record in core::iter::once(&own).chain(of_sender) {
             frame::put_record(|buffer| record.encode(buffer), buffer);
         }
-        if let Some((kind, packet)) = packet {
-            frame::put_packet_with(kind, buffer, |body| body.put(packet));
+        if let Some(((kind, role), packet)) = packet {
+            frame::put_packet_with(kind, role, buffer, |body| body.put(packet));
         }
         self.link.seal(&begun, buffer, &mut *self.crypto);
         self.stats.introductions += 1;

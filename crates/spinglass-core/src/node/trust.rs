@@ -311,7 +311,7 @@ pub(super) fn new_trust(
     let holder = own_holder(config, &security.chain, identity, now, crypto)?;
     let hash = holder.certified.hash();
     let held_max = config.members.records_max;
-    let trust = Trust::new((id, holder), security.policy.clone(), held_max, crypto);
+    let trust = Trust::new(id, holder, security.policy.clone(), held_max, crypto);
     let join = Action::Join(identity.region.clone());
     trust.decide_own(&join).map_err(NodeError::Denied)?;
     Ok(Some((trust, hash)))

@@ -110,7 +110,8 @@ impl Table {
 
     pub(crate) fn remove_lost(
         &mut self,
-        (parent, name): &(ZonePath, String),
+        parent: &ZonePath,
+        name: &str,
         cx: &mut TableCx<'_>,
     ) -> Result<(), SetError> {
         self.issue_function(parent, name, None, cx)

@@ -148,10 +148,9 @@ impl Channel {
 
     /// Queues a message given as header and payload. With `may_wait`, sending may be delayed by
     /// `ACK_DELAY` to share a datagram.
-    pub fn push(&mut self, tag: u64, parts: (Vec<u8>, Bytes), may_wait: bool, now: Instant) {
+    pub fn push(&mut self, tag: u64, head: Vec<u8>, payload: Bytes, may_wait: bool, now: Instant) {
         let at = if may_wait { now + ACK_DELAY } else { now };
         self.send_at = Some(self.send_at.map_or(at, |earlier| earlier.min(at)));
-        let (head, payload) = parts;
         self.writer.push(tag, head, payload);
     }
 
@@ -370,7 +369,7 @@ mod tests {
     fn the_retransmission_timeout_drops_to_its_minimum_once_queueing_delay_ends() {
         let (slow, start) = (Some(Rtt::with_sample(None, BACKOFF_MAX / 2)), Instant::START);
         let [mut near, mut far] = [(); 2].map(|()| Channel::new(&LIMITS, slow, start));
-        near.push(0, (vec![0; 4], Bytes::new()), false, start);
+        near.push(0, vec![0; 4], Bytes::new(), false, start);
         far.receive(near.poll(1_000, &mut 1_000, start).unwrap(), start).unwrap();
         near.receive(far.poll(1_000, &mut 1_000, start).unwrap(), start + ACK_DELAY).unwrap();
         assert_eq!(near.rto(), RTO_MIN);
@@ -381,13 +380,13 @@ mod tests {
         let at = |ms| Instant::START + Duration::from_millis(ms);
         let poll = |channel: &mut Channel, ms| channel.poll(1_000, &mut 1_000, at(ms)).unwrap();
         let [mut near, mut far] = [(); 2].map(|()| Channel::new(&LIMITS, None, at(0)));
-        near.push(0, (vec![0; 4], Bytes::new()), false, at(0));
+        near.push(0, vec![0; 4], Bytes::new(), false, at(0));
         let (first, copy) = (poll(&mut near, 0), poll(&mut near, 50));
         far.receive(first, at(40)).unwrap();
         near.receive(poll(&mut far, 40), at(80)).unwrap();
         far.receive(copy, at(90)).unwrap();
         let _lost = poll(&mut far, 90);
-        far.push(0, (vec![0; 4], Bytes::new()), false, at(9_000));
+        far.push(0, vec![0; 4], Bytes::new(), false, at(9_000));
         near.receive(poll(&mut far, 9_000), at(9_040)).unwrap();
         assert_eq!(near.rtt().unwrap().smoothed(), Duration::from_millis(80));
     }

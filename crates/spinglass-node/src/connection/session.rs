@@ -44,7 +44,13 @@ impl Lane {
 
     /// Queues an empty control frame for `call`, ahead of all waiting message chunks.
     pub(super) fn notify(&mut self, kind: Kind, call: u64, now: Instant) {
-        self.channel.push(call, Frame { kind, call, bytes: Bytes::new() }.encode(), false, now);
+        self.push(Frame { kind, call, bytes: Bytes::new() }, now);
+    }
+
+    fn push(&mut self, frame: Frame, now: Instant) {
+        let call = frame.call;
+        let (head, payload) = frame.encode();
+        self.channel.push(call, head, payload, false, now);
     }
 
     /// Moves message chunks into the channel until it holds `bytes` unsent bytes. Appends to
@@ -55,7 +61,7 @@ impl Lane {
         {
             let bytes = rest.split_to(PART_BYTES.min(rest.len()));
             let kind = if rest.is_empty() { Kind::Last } else { Kind::Part };
-            self.channel.push(call, Frame { kind, call, bytes }.encode(), false, now);
+            self.push(Frame { kind, call, bytes }, now);
             if rest.is_empty() {
                 self.queued_bytes -= cost;
                 complete.push(call);

@@ -1,6 +1,7 @@
 //! Reloads changed certificates and rules, and warns before the certificate expires.
 
 use std::error::Error;
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -22,11 +23,11 @@ const RENEWAL_PARTS: u64 = 4;
 pub(crate) async fn watch(
     credentials: CredentialFiles,
     mut marks: Marks,
-    holds: (u64, u64),
+    mut validity: Range<u64>,
     shared: Arc<Shared>,
 ) {
-    shared.certificate_expiry.store(holds.1, Ordering::Relaxed);
-    let (mut holds, mut is_warned) = (holds, false);
+    shared.certificate_expiry.store(validity.end, Ordering::Relaxed);
+    let mut is_warned = false;
     loop {
         env::sleep(Marks::LOOK_EVERY).await;
         let new = credentials.marks();
@@ -34,7 +35,7 @@ pub(crate) async fn watch(
             marks = new;
             match credentials.renewal() {
                 Ok((renewal, new)) => {
-                    (holds, is_warned) = (new, false);
+                    (validity, is_warned) = (new, false);
                     shared.alarms.clear("certificate");
                     if shared.inbox.command(Command::Renew(Box::new(renewal))).is_err() {
                         return;
@@ -43,7 +44,7 @@ pub(crate) async fn watch(
                 Err(error) => shared.alarms.raise(reload_failed(&with_causes(&error))),
             }
         }
-        let (from, until) = holds;
+        let Range { start: from, end: until } = validity;
         let left = until.saturating_sub(env::unix_time().as_secs());
         if !is_warned && left < until.saturating_sub(from) / RENEWAL_PARTS {
             is_warned = true;

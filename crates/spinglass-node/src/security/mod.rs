@@ -2,6 +2,7 @@
 
 pub mod policy;
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -72,8 +73,8 @@ pub struct CredentialFiles {
 #[derive(Debug)]
 pub(crate) struct Loaded {
     pub(crate) name: SpiffeId,
-    /// The start and the end of the certificate's validity, in seconds since 1970.
-    pub(crate) holds: (u64, u64),
+    /// When the certificate is valid, in seconds since 1970.
+    pub(crate) validity: Range<u64>,
     /// Fingerprints of the credential files from before they were read, to detect later changes.
     pub(crate) marks: Marks,
     pub(crate) security: Security,
@@ -168,7 +169,7 @@ impl CredentialFiles {
         let own = load_chain(path)?;
         let leaf = own.first().ok_or_else(|| refused(Refusal::Malformed))?;
         let name = leaf.member().map_err(refused)?;
-        let holds = (leaf.not_before(), leaf.not_after());
+        let validity = leaf.not_before()..leaf.not_after();
         let anchors = self.trust.iter().map(|path| load_chain(path));
         let anchors = anchors.collect::<Result<Vec<_>, _>>()?.concat();
         let roots = anchors.iter().map(|root| root.der().to_vec()).collect();
@@ -184,11 +185,11 @@ impl CredentialFiles {
         let chain = chain_of(&sent).map_err(refused)?;
         // An issuer that expires earlier ends the certificate's validity too.
         let verified = verifier.verify_chain(&chain, env::unix_time().as_secs());
-        let holds = (holds.0, verified.map_or(holds.1, |claims| claims.not_after));
+        let validity = validity.start..verified.map_or(validity.end, |claims| claims.not_after);
         let policy = self.policy.as_deref().map(load_policy).transpose()?;
         Ok(Some(Loaded {
             name,
-            holds,
+            validity,
             marks,
             security: Security { chain, policy },
             roots,
@@ -215,7 +216,7 @@ impl CredentialFiles {
 
     /// Reloads and verifies the credential files. Returns their content and the certificate's
     /// validity period.
-    pub(crate) fn renewal(&self) -> Result<(Renewal, (u64, u64)), SecurityError> {
+    pub(crate) fn renewal(&self) -> Result<(Renewal, Range<u64>), SecurityError> {
         let loaded = self.load(true)?.ok_or(SecurityError::NoCertificate)?;
         let lists = self.revoked.iter().map(|path| load_revocations(path));
         let lists: Result<Vec<_>, _> = lists.collect();
@@ -224,10 +225,10 @@ impl CredentialFiles {
             loaded.verifier.verify_chain(&loaded.security.chain, env::unix_time().as_secs());
         let path = || self.certificate.clone().unwrap_or_default();
         verified.map_err(|refusal| SecurityError::Refused { path: path(), refusal })?;
-        let said = format!("{} until {}", loaded.name, date(loaded.holds.1));
+        let said = format!("{} until {}", loaded.name, date(loaded.validity.end));
         let revocations = lists?.iter().map(|list| list.der().to_vec()).collect();
-        let Loaded { security, roots, holds, .. } = loaded;
-        Ok((Renewal { security, roots, revocations, said, expiry: holds.1 }, holds))
+        let Loaded { security, roots, validity, .. } = loaded;
+        Ok((Renewal { security, roots, revocations, said, expiry: validity.end }, validity))
     }
 }
 

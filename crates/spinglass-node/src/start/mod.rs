@@ -204,7 +204,7 @@ impl Settings {
         };
         let identity_lock = self.lock_identity().await?;
         let loaded = self.load_credentials()?;
-        let watched = loaded.as_ref().map(|loaded| (loaded.marks.clone(), loaded.holds));
+        let watched = loaded.as_ref().map(|loaded| (loaded.marks.clone(), loaded.validity.clone()));
         let rules = Rulebook::new(loaded.as_ref().and_then(Loaded::rules));
         let group_keys = self.load_group_keys()?;
         self.choose_epoch(&group_keys);
@@ -345,12 +345,12 @@ impl Settings {
         let names_file =
             self.state.as_ref().and_then(|it| NamesFile::open(it, &shared.member_names));
         background.extend(names_file.map(|file| Scoped::spawn(file.keep_saved())));
-        if let Some((marks, holds)) = watched {
+        if let Some((marks, validity)) = watched {
             let credentials = self.credentials.clone();
             background.push(Scoped::spawn(monitors::credentials::watch(
                 credentials,
                 marks,
-                holds,
+                validity,
                 Arc::clone(&shared),
             )));
         }

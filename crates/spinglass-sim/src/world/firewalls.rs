@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use spinglass_core::path::PathQuestion;
 
+use super::transport::Socket;
 use super::{Blind, World};
 use crate::host::{PORT, member_at};
 
@@ -33,7 +34,7 @@ impl World {
         let port = self.node(from).map_or(PORT, |node| node.address().port());
         let by_relay = self.network.doors.get(&from).is_some_and(|door| door.relay == Some(port));
         if by_relay {
-            self.carry_to((from, port), to, false, bytes);
+            self.carry_to(Socket { member: from, port }, to, false, bytes);
         } else {
             self.carry_from_socket(from, to, bytes);
         }
@@ -43,17 +44,17 @@ impl World {
     /// NAT assigns.
     pub(super) fn carry_from_socket(&mut self, from: usize, to: SocketAddr, bytes: &Arc<[u8]>) {
         let port = self.network.leaves(from, member_at(to)).unwrap_or(PORT);
-        self.carry_to((from, port), to, false, bytes);
+        self.carry_to(Socket { member: from, port }, to, false, bytes);
     }
 
     /// Sends a datagram from a port that no other member knows.
     pub(super) fn carry_from_fresh(&mut self, from: usize, to: SocketAddr, bytes: &Arc<[u8]>) {
-        self.carry_to((from, PORT + 1), to, true, bytes);
+        self.carry_to(Socket { member: from, port: PORT + 1 }, to, true, bytes);
     }
 
-    fn carry_to(&mut self, source: (usize, u16), to: SocketAddr, fresh: bool, bytes: &Arc<[u8]>) {
-        let Some(after) = self.leaves_after(source.0, bytes.len()) else { return };
-        if self.network.opens(source.0, to, fresh) {
+    fn carry_to(&mut self, source: Socket, to: SocketAddr, fresh: bool, bytes: &Arc<[u8]>) {
+        let Some(after) = self.leaves_after(source.member, bytes.len()) else { return };
+        if self.network.opens(source.member, to, fresh) {
             let member = member_at(to);
             // Behind a firewall, too, the member itself receives at the common port.
             let port = if self.network.doors.contains_key(&member) { PORT } else { to.port() };

@@ -9,6 +9,13 @@ use crate::host::PORT;
 use crate::network::{Network, damage};
 use crate::queue::nanos;
 
+/// The member and the port from which a datagram is sent.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Socket {
+    pub(super) member: usize,
+    pub(super) port: u16,
+}
+
 impl World {
     pub(super) fn send(&mut self, from: usize, to: &Destinations, bytes: Arc<[u8]>) {
         if self.network.replay_ppm > 0 {
@@ -28,7 +35,7 @@ impl World {
                     return self.multicast(from, after, &bytes);
                 }
                 for member in 0..self.members.len() {
-                    self.carry((from, PORT), member, PORT, after, &bytes);
+                    self.carry(Socket { member: from, port: PORT }, member, PORT, after, &bytes);
                 }
             }
         }
@@ -46,18 +53,18 @@ impl World {
     /// and schedules its arrival.
     pub(super) fn carry(
         &mut self,
-        from: (usize, u16),
+        from: Socket,
         to: usize,
         port: u16,
         after: u64,
         bytes: &Arc<[u8]>,
     ) {
         // Only the node itself knows its address: a member never receives its own multicast.
-        if to == from.0 || !self.network.carries(from.0, to, self.now, &mut self.rng) {
+        if to == from.member || !self.network.carries(from.member, to, self.now, &mut self.rng) {
             return;
         }
         if let Some(topology) = self.network.topology.clone() {
-            if let Some(delay) = topology.send(from.0, to, &mut self.rng) {
+            if let Some(delay) = topology.send(from.member, to, &mut self.rng) {
                 self.arrive(from, to, port, after + nanos(delay), Arc::clone(bytes));
             }
             return;
@@ -76,12 +83,18 @@ impl World {
             if !self.network.carries(from, member, self.now, &mut self.rng) {
                 continue;
             }
-            self.arrive((from, PORT), member, PORT, after + nanos(delay), Arc::clone(bytes));
+            self.arrive(
+                Socket { member: from, port: PORT },
+                member,
+                PORT,
+                after + nanos(delay),
+                Arc::clone(bytes),
+            );
         }
     }
 
     /// Duplicates, damages and replays datagrams, as the network's settings say.
-    fn trouble(&mut self, from: (usize, u16), to: usize, port: u16, bytes: &Arc<[u8]>) {
+    fn trouble(&mut self, from: Socket, to: usize, port: u16, bytes: &Arc<[u8]>) {
         let delay = |world: &mut Self| world.network.delay(&mut world.rng);
         let Network { duplicate_ppm, corrupt_ppm, replay_ppm, .. } = self.network;
         if duplicate_ppm > 0 && self.rng.chance_ppm(duplicate_ppm) {
@@ -104,11 +117,11 @@ impl World {
         }
     }
 
-    fn arrive(&mut self, from: (usize, u16), to: usize, port: u16, delay: u64, bytes: Arc<[u8]>) {
+    fn arrive(&mut self, from: Socket, to: usize, port: u16, delay: u64, bytes: Arc<[u8]>) {
         let at = self.now + delay;
         let narrow = |index| u32::try_from(index).unwrap_or(u32::MAX);
         let is_thin = self.network.link_to(to).is_some();
-        let (to, from) = (narrow(to), Source { member: narrow(from.0), port: from.1 });
+        let (to, from) = (narrow(to), Source { member: narrow(from.member), port: from.port });
         let entry = if is_thin {
             Entry::Comes { to, from, port, bytes }
         } else {

@@ -111,7 +111,7 @@ impl Record {
     }
 }
 
-fn size((key, entry): &(String, Entry)) -> usize {
+fn size(key: &str, entry: &Entry) -> usize {
     key.len() + entry.value.len() + ENTRY_BYTES
 }
 
@@ -207,7 +207,7 @@ impl Snapshot {
         if let Some((key, _)) = entries.iter().find(|(key, _)| !seen.insert(key)) {
             return Err(InvalidSnapshot(format!("key {key:?} occurs twice")));
         }
-        if entries.iter().map(size).sum::<usize>() > STORE_BYTES_MAX {
+        if entries.iter().map(|(key, entry)| size(key, entry)).sum::<usize>() > STORE_BYTES_MAX {
             let limit = STORE_BYTES_MAX >> 20;
             return Err(InvalidSnapshot(format!("it exceeds the store's {limit} MiB")));
         }
@@ -220,12 +220,12 @@ impl Snapshot {
     #[must_use]
     pub fn batches(&self) -> Vec<Vec<KeyChange>> {
         let (mut batches, mut bytes) = (Vec::<Vec<KeyChange>>::new(), BATCH_BYTES);
-        for pair @ (key, entry) in &self.entries {
+        for (key, entry) in &self.entries {
             if bytes >= BATCH_BYTES {
                 batches.push(Vec::new());
                 bytes = 0;
             }
-            bytes += size(pair);
+            bytes += size(key, entry);
             let (value, ttl) = (Some(entry.value.clone()), entry.lasts);
             let change = KeyChange { key: key.clone(), expected: None, value, lasts: ttl };
             if let Some(batch) = batches.last_mut() {

@@ -28,7 +28,8 @@ impl Channel {
     /// that it can share a packet with the reply.
     pub(super) fn send(&mut self, attempt: u64, body: Body, now: Instant) {
         let may_wait = matches!(body, Body::Accepted(_));
-        self.0.push(attempt, Message { attempt, body }.encode(), may_wait, now);
+        let (head, payload) = Message { attempt, body }.encode();
+        self.0.push(attempt, head, payload, may_wait, now);
     }
 
     /// Processes an incoming packet, and returns the request/reply messages that are now fully

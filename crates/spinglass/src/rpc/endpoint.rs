@@ -40,13 +40,21 @@ pub(super) struct Cx<'a> {
     pub(super) out: Vec<(Remote, Packet)>,
 }
 
+/// The fields that all packets of one end of a connection share.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Header {
+    pub(super) kind: Kind,
+    pub(super) connection: u64,
+    /// The server's token.
+    pub(super) token: u64,
+}
+
 impl Cx<'_> {
-    /// Queues as many of `channel`'s packets as congestion control allows, each with the `header`
-    /// (packet kind, connection id, server token).
-    pub(super) fn transmit(&mut self, channel: &mut Channel, to: Remote, header: (Kind, u64, u64)) {
+    /// Queues as many of `channel`'s packets as congestion control allows, each with this header.
+    pub(super) fn transmit(&mut self, channel: &mut Channel, to: Remote, header: Header) {
         channel.learn_rtt(|| (self.rtt)(to.0));
         let mut room = (self.room)(to, channel.in_flight());
-        let (kind, connection, token) = header;
+        let Header { kind, connection, token } = header;
         while let Some(body) = channel.poll(self.packet_bytes, &mut room, self.now) {
             self.out.push((to, Packet { kind, connection, token, body }));
         }

@@ -110,11 +110,16 @@ struct Created {
 }
 
 impl Created {
-    fn new(name: impl ToString, issued: &Certificate, paths: (PathBuf, Option<PathBuf>)) -> Self {
+    fn new(
+        name: impl ToString,
+        issued: &Certificate,
+        certificate: PathBuf,
+        key: Option<PathBuf>,
+    ) -> Self {
         Self {
             name: name.to_string(),
-            certificate: paths.0,
-            key: paths.1,
+            certificate,
+            key,
             serial: const_hex::encode(issued.serial()),
             not_after: issued.not_after(),
             not_after_date: date(issued.not_after()),
@@ -144,7 +149,7 @@ pub(super) fn init(options: &Init, format: Format) -> Result<Verdict> {
     let pem = root.certificate().pem();
     folder::write_pair(&certificate, &pem, Some((&key, root.key())), options.force)?;
     let scope = Scope { domain, zone: ZonePath::root() };
-    let made = Created::new(scope, root.certificate(), (certificate, Some(key)));
+    let made = Created::new(scope, root.certificate(), certificate, Some(key));
     format.print(&made, |made| {
         made.text(&format!(
             "Give {} to every member; keep the folder off the network. Next:\n  spinglass ca \
@@ -194,7 +199,7 @@ pub(super) fn certify_zone(options: &CertifyZone, format: Format) -> Result<Verd
     record(&issuer, &issued);
     let pem = authority.chain_pem(&issued);
     folder::write_pair(&certificate, &pem, key.as_deref().zip(signing.as_ref()), options.force)?;
-    let made = Created::new(scope, &issued, (certificate, key));
+    let made = Created::new(scope, &issued, certificate, key);
     format.print(&made, |made| {
         made.text(&format!(
             "It can name members of this zone and of those below it, and nothing else. Next:\n  \
@@ -263,7 +268,7 @@ pub(super) fn issue(options: &Issue, format: Format) -> Result<Verdict> {
     record(&issuer, &issued);
     let pem = authority.chain_pem(&issued);
     folder::write_pair(&certificate, &pem, key.as_deref().zip(signing.as_ref()), options.force)?;
-    let made = Created::new(name, &issued, (certificate, key));
+    let made = Created::new(name, &issued, certificate, key);
     format.print(&made, |made| {
         made.text(&format!(
             "Renew it before then: the same command with --force and the member's key, by \

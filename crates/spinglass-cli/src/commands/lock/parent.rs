@@ -35,7 +35,7 @@ pub(super) fn run(command: &[OsString], grant: &Grant, format: Format) -> Result
     let inherited = if has_children { tree::descendants(&[]) } else { Vec::new() };
     let inherited: Vec<Pid> = inherited.iter().map(|process| process.pid).collect();
     let mut signals = signals::listen()?;
-    let deposit = UnixStream::pair()?;
+    let deposit = <[UnixStream; 2]>::from(UnixStream::pair()?);
     let (mut child, mut supervisor) =
         start_supervisor(command, grant, &deposit).context("cannot start the lock's supervisor")?;
     let (mut received, mut must_sync) = (None, false);
@@ -79,11 +79,11 @@ fn print(line: &str) {
 fn start_supervisor(
     command: &[OsString],
     grant: &Grant,
-    deposit: &(UnixStream, UnixStream),
+    deposit: &[UnixStream; 2],
 ) -> Result<(std::process::Child, Channel)> {
     let (ours, theirs) = UnixStream::pair()?;
     // Copies by `dup` stay open across `exec`. Standard input and all else is inherited unchanged.
-    let sockets = [&theirs, &grant.connection, &deposit.0, &deposit.1].map(rustix::io::dup);
+    let sockets = [&theirs, &grant.connection, &deposit[0], &deposit[1]].map(rustix::io::dup);
     let sockets = sockets.into_iter().collect::<Result<Vec<_>, _>>()?;
     // This path works even if an upgrade has replaced the program's file.
     let mut program = Command::new("/proc/self/exe");

@@ -429,9 +429,7 @@ impl Multicast {
         let until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         for (to, id, flow) in cx.paths.windows().into_iter().flat_map(|windows| windows.flows()) {
             for queued in flow.packets.iter().filter(|_| id.kind() == PacketKind::Repair) {
-                self.repair
-                    .ledger
-                    .carry_over((to, id.stream, queued.sequence), queued.packet.len());
+                self.repair.ledger.carry_over(to, id.stream, queued.sequence, queued.packet.len());
             }
             if let Some(stream) = self.streams.get_mut(&id.stream) {
                 (stream.awaited_until, stream.active_round) = (until, self.round);

@@ -135,9 +135,9 @@ pub(super) struct Notices {
     closed: VecDeque<MemberId>,
     zones: Zones,
     /// This publisher's offer to all subscribers of a zone.
-    offer: (Option<Notice>, ZonePath),
+    offer: ZoneNotice,
     /// The notice that one of this member's zones has missed packets.
-    zone_missed: (Option<Notice>, ZonePath),
+    zone_missed: ZoneNotice,
     /// The search for publishers on behalf of subscribers that begin in the past.
     search: Option<Notice>,
     /// When the last search began, and how far it reached back. Those that were out of reach then
@@ -158,9 +158,9 @@ impl Notices {
     }
 
     fn poll_zone_missed(&mut self, now: Instant) -> Option<Body> {
-        let ended = now.since(self.zone_missed.0?.until);
-        let age = Notice::poll(&mut self.zone_missed.0, now)?;
-        Some(Body::ZoneMissed { age, ended, zone: self.zone_missed.1.clone() })
+        let ended = now.since(self.zone_missed.notice?.until);
+        let age = Notice::poll(&mut self.zone_missed.notice, now)?;
+        Some(Body::ZoneMissed { age, ended, zone: self.zone_missed.zone.clone() })
     }
 
     /// Whether to leave a zone to gossip after an absence that ended at this time. Every zone
@@ -172,11 +172,11 @@ impl Notices {
 
     /// This publisher's offer to all subscribers, if one is due and it has sent anything.
     fn poll_offer(&mut self, now: Instant) -> Option<Body> {
-        let age = Notice::poll(&mut self.offer.0, now)?;
+        let age = Notice::poll(&mut self.offer.notice, now)?;
         let since = ago(now, age);
         self.last_sent.filter(|last| *last >= since)?;
         let age = (since > self.started).then_some(age);
-        Some(Body::Offer { age, zone: self.offer.1.clone() })
+        Some(Body::Offer { age, zone: self.offer.zone.clone() })
     }
 }
 
@@ -185,16 +185,24 @@ pub(crate) fn ago(now: Instant, age: Duration) -> Instant {
     Instant::default() + now.since(Instant::default()).saturating_sub(age)
 }
 
-/// Begins a notice for a zone. An unfinished one is widened to a zone that contains both.
-fn notify(
-    notice: &mut (Option<Notice>, ZonePath),
+/// A notice that concerns one zone.
+#[derive(Debug)]
+struct ZoneNotice {
+    notice: Option<Notice>,
     zone: ZonePath,
-    since: Instant,
-    repeats: u32,
-    now: Instant,
-) {
-    let depth = if notice.0.is_some() { notice.1.common_depth(&zone) } else { zone.depth() };
-    *notice = (Some(Notice::begin(notice.0, since, repeats, now)), zone.ancestor(depth));
+}
+
+impl ZoneNotice {
+    fn none() -> Self {
+        Self { notice: None, zone: ZonePath::root() }
+    }
+
+    /// Begins the notice for a zone. An unfinished one is widened to a zone that contains both.
+    fn begin(&mut self, zone: &ZonePath, since: Instant, repeats: u32, now: Instant) {
+        let depth = if self.notice.is_some() { self.zone.common_depth(zone) } else { zone.depth() };
+        self.notice = Some(Notice::begin(self.notice, since, repeats, now));
+        self.zone = zone.ancestor(depth);
+    }
 }
 
 impl Multicast {
@@ -219,8 +227,8 @@ impl Multicast {
             checked: (0, BTreeSet::new()),
             closed: VecDeque::new(),
             zones: Zones::default(),
-            offer: (None, ZonePath::root()),
-            zone_missed: (None, ZonePath::root()),
+            offer: ZoneNotice::none(),
+            zone_missed: ZoneNotice::none(),
             search: None,
             sought: None,
             publishers,
@@ -236,7 +244,7 @@ impl Multicast {
             history.kind = HistoryKind::Restored;
             history.last_sent = Some(history.started);
             history.first_sent = Some(Instant::default());
-            notify(&mut history.offer, ZonePath::root(), history.started, REPEATS, now);
+            history.offer.begin(&ZonePath::root(), history.started, REPEATS, now);
         }
     }
 
@@ -306,7 +314,7 @@ impl Multicast {
         // Gossip knows nothing of these records, so no zone may be left to it.
         history.first_sent = Some(Instant::default());
         if let Some(age) = offered {
-            notify(&mut history.offer, ZonePath::root(), ago(now, age), REPEATS, now);
+            history.offer.begin(&ZonePath::root(), ago(now, age), REPEATS, now);
         }
     }
 
@@ -412,7 +420,7 @@ impl Multicast {
         if let Some(since) =
             history.absence.on_round(contact, cx.members.count(), round < TAIL_ROUNDS, now)
         {
-            notify(&mut history.offer, ZonePath::root(), since, REPEATS, now);
+            history.offer.begin(&ZonePath::root(), since, REPEATS, now);
         }
         // In a pair, the other member's death looks the same.
         if contact == Contact::Lost && cx.members.count() > 2 {
@@ -462,7 +470,7 @@ impl Multicast {
         if let Some(history) = self.history.as_deref_mut()
             && let Some((depth, since)) = history.zones.on_answer(region, now)
         {
-            notify(&mut history.zone_missed, own.ancestor(depth), since, REPEATS, now);
+            history.zone_missed.begin(&own.ancestor(depth), since, REPEATS, now);
         }
     }
 
@@ -487,7 +495,7 @@ impl Multicast {
                     && !history.is_left_to_gossip(ago(cx.now, ended), margin / 2) =>
             {
                 // The zone repeats its notice. One repetition here merges those of several zones.
-                notify(&mut history.offer, zone, ago(cx.now, age + margin), 1, cx.now);
+                history.offer.begin(&zone, ago(cx.now, age + margin), 1, cx.now);
             }
             Body::Offer { age, zone } if region.is_within(&zone) => {
                 history.closed.retain(|closed| *closed != from);

@@ -106,10 +106,12 @@ impl Ledger {
     /// may be sent now.
     pub(in crate::multicast) fn carry_over(
         &mut self,
-        repair: (SocketAddr, StreamId, u64),
+        to: SocketAddr,
+        stream: StreamId,
+        sequence: u64,
         bytes: usize,
     ) {
-        self.served.insert(repair);
+        self.served.insert((to, stream, sequence));
         self.repair_bytes = self.repair_bytes.saturating_sub(bytes);
     }
 

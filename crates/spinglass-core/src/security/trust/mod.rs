@@ -113,12 +113,12 @@ impl Trust {
     /// Creates the certificate cache and access rules of a member whose own chain has been
     /// verified.
     pub(crate) fn new(
-        own: (MemberId, Holder),
+        own: MemberId,
+        holder: Holder,
         policy: Option<Policy>,
         held_max: usize,
         crypto: &mut dyn Crypto,
     ) -> Self {
-        let (own, holder) = own;
         let topics = Topics::new(policy.as_ref(), crypto);
         let mut trust = Self {
             own,

@@ -215,7 +215,8 @@ impl Queries {
     /// The answer is malformed, or holds a row that its issuer did not sign.
     pub(crate) fn on_message(
         &mut self,
-        from: (MemberId, SocketAddr),
+        from: MemberId,
+        address: SocketAddr,
         message: Message,
         cx: &mut QueryCx<'_>,
     ) -> Result<(), Reject> {
@@ -224,17 +225,17 @@ impl Queries {
             (self.bytes_left, self.steps_left) = (BYTES_PER_SECOND, STEPS_PER_SECOND);
         }
         match message {
-            Message::Ask(ask) => self.on_ask(from.0, from.1, &ask, cx),
+            Message::Ask(ask) => self.on_ask(from, address, &ask, cx),
             Message::Heard(number) => {
-                if let Some((_, subquery)) = self.subquery(number, from.1) {
+                if let Some((_, subquery)) = self.subquery(number, address) {
                     subquery.on_ack(cx.now.monotonic);
                 }
             }
-            Message::Piece(piece) => return self.on_piece(from.1, piece, cx),
+            Message::Piece(piece) => return self.on_piece(address, piece, cx),
             Message::Fetch(fetch) if fetch.indices.is_empty() => {
-                self.kept.forget(from.0, fetch.number);
+                self.kept.forget(from, fetch.number);
             }
-            Message::Fetch(fetch) => self.send_pieces(from.0, fetch.number, fetch.indices, cx),
+            Message::Fetch(fetch) => self.send_pieces(from, fetch.number, fetch.indices, cx),
         }
         Ok(())
     }

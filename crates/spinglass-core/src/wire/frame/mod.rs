@@ -59,7 +59,7 @@ pub(crate) enum Role {
 
 /// Appends a frame that holds the encoded multicast `packet` to `buffer`.
 pub fn put_packet(kind: PacketKind, packet: &[u8], buffer: &mut Vec<u8>) {
-    put_packet_with((kind, Role::Forwarder), buffer, |buffer| buffer.put(packet));
+    put_packet_with(kind, Role::Forwarder, buffer, |buffer| buffer.put(packet));
 }
 
 /// A frame that carries a stream's data.
@@ -88,11 +88,12 @@ pub(crate) fn sole_data(frames: &[u8]) -> Option<Data<'_>> {
 
 /// Appends a frame that holds a multicast packet, which the closure `body` writes.
 pub(crate) fn put_packet_with(
-    kind: (PacketKind, Role),
+    kind: PacketKind,
+    role: Role,
     buffer: &mut Vec<u8>,
     body: impl FnOnce(&mut Vec<u8>),
 ) {
-    let kind = match kind {
+    let kind = match (kind, role) {
         (PacketKind::Spread, Role::Forwarder) => SPREAD,
         (PacketKind::Spread, Role::Leaf) => SPREAD_TO_LEAF,
         (PacketKind::Spread, Role::Substitute) => SPREAD_TO_SUBSTITUTE,

@@ -19,21 +19,28 @@ pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> 
     connection.create_aggregate_function("pg_avg", 1, flags, Total { is_mean: true })
 }
 
-impl Aggregate<(Span, u32), Option<String>> for Total {
-    fn init(&self, _: &mut Context<'_>) -> Result<(Span, u32)> {
-        Ok((Span::default(), 0))
+/// The intervals that an aggregate has seen.
+#[derive(Default)]
+struct Seen {
+    sum: Span,
+    count: u32,
+}
+
+impl Aggregate<Seen, Option<String>> for Total {
+    fn init(&self, _: &mut Context<'_>) -> Result<Seen> {
+        Ok(Seen::default())
     }
 
-    fn step(&self, context: &mut Context<'_>, (sum, count): &mut (Span, u32)) -> Result<()> {
+    fn step(&self, context: &mut Context<'_>, seen: &mut Seen) -> Result<()> {
         let Some(text) = text(context, 0) else { return Ok(()) };
-        let next = Span::parse(&text).and_then(|span| sum.plus(span));
-        *sum = next.ok_or_else(|| user("interval out of range"))?;
-        *count = count.saturating_add(1);
+        let next = Span::parse(&text).and_then(|span| seen.sum.plus(span));
+        seen.sum = next.ok_or_else(|| user("interval out of range"))?;
+        seen.count = seen.count.saturating_add(1);
         Ok(())
     }
 
-    fn finalize(&self, _: &mut Context<'_>, total: Option<(Span, u32)>) -> Result<Option<String>> {
-        let Some((sum, count)) = total.filter(|(_, count)| *count > 0) else { return Ok(None) };
+    fn finalize(&self, _: &mut Context<'_>, total: Option<Seen>) -> Result<Option<String>> {
+        let Some(Seen { sum, count }) = total.filter(|it| it.count > 0) else { return Ok(None) };
         let total = if self.is_mean { sum.times(1.0 / f64::from(count)) } else { Some(sum) };
         Ok(total.map(|span| span.to_string()))
     }

@@ -72,11 +72,11 @@ impl Flooding {
         let socket = UdpSocket::bind("127.0.0.1:0")?;
         socket.set_nonblocking(true)?;
         let (ceases, sent) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-        let flooding = (Arc::clone(&ceases), Arc::clone(&sent));
+        let (its_ceases, its_sent) = (Arc::clone(&ceases), Arc::clone(&sent));
         let datagrams = datagrams(seed);
         let thread = std::thread::Builder::new().name("flood".into());
-        let thread =
-            thread.spawn(move || flood(&socket, &to, per_second, &datagrams, &flooding))?;
+        let thread = thread
+            .spawn(move || flood(&socket, &to, per_second, &datagrams, &its_ceases, &its_sent))?;
         Ok(Self { ceases, sent, began: Instant::now(), thread: Some(thread) })
     }
 
@@ -101,7 +101,8 @@ fn flood(
     to: &[SocketAddr],
     per_second: u32,
     datagrams: &[Vec<u8>],
-    (ceases, sent): &(Arc<AtomicBool>, Arc<AtomicU64>),
+    ceases: &AtomicBool,
+    sent: &AtomicU64,
 ) {
     let began = Instant::now();
     let mut done = 0;

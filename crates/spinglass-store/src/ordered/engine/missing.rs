@@ -12,7 +12,7 @@ use spinglass_order::{Input, MemberId, MemberIncarnation, Packets};
 
 use super::{Engine, Fetch, SLOW_BYTE_TIME, holders, sent_by};
 use crate::ordered::control::ControlMessage;
-use crate::ordered::over_topics::LARGE_ANSWER_BYTES;
+use crate::ordered::over_topics::{LARGE_ANSWER_BYTES, Request};
 use crate::ordered::payloads::Run;
 use crate::ordered::snapshot_transfer::core_id;
 use spinglass_node::connection::CallError;
@@ -258,7 +258,8 @@ impl Engine {
         sender: MemberIncarnation,
         packets: Packets,
     ) {
-        let (request, start) = ((to, (sender, packets.from)), self.controls.len());
+        let request = Request { from: to, first: (sender, packets.from) };
+        let start = self.controls.len();
         if !self.responses.admit(now, request) {
             return;
         }

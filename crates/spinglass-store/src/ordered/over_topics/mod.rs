@@ -9,5 +9,5 @@ mod window;
 
 pub(super) use self::chunks::ChunkTransfer;
 pub(super) use self::pacing::{AGAIN_AFTER, SnapshotPacing};
-pub(super) use self::responses::{LARGE_ANSWER_BYTES, Responses};
+pub(super) use self::responses::{LARGE_ANSWER_BYTES, Request, Responses};
 pub(super) use self::window::Credit;

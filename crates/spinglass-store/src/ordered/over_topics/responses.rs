@@ -22,13 +22,20 @@ const ANNOUNCED_TIME_MAX: Duration = Duration::from_secs(10);
 /// number.
 type First = (MemberIncarnation, u64);
 
+/// A member's request for payloads, by the first that it lacks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Request {
+    pub(crate) from: MemberIncarnation,
+    pub(crate) first: First,
+}
+
 #[derive(Debug, Default)]
 pub(crate) struct Responses {
     /// The rate limiter's state: the current second, and the number of responses sent in it.
     count: (u64, u32),
     /// The recent payload requests that got a large response: the requester, the first payload, and
     /// the response time.
-    large: Vec<((MemberIncarnation, First), Duration)>,
+    large: Vec<(Request, Duration)>,
     /// A large response that is on its way to this member, and its deadline.
     announced: Option<(First, Duration)>,
 }
@@ -36,7 +43,7 @@ pub(crate) struct Responses {
 impl Responses {
     /// Whether a missing-payload request may be answered now, given the rate limit and the backoff
     /// for repeated large responses.
-    pub(crate) fn admit(&mut self, now: Duration, request: (MemberIncarnation, First)) -> bool {
+    pub(crate) fn admit(&mut self, now: Duration, request: Request) -> bool {
         if self.count.0 != now.as_secs() {
             self.count = (now.as_secs(), 0);
         }
@@ -49,7 +56,7 @@ impl Responses {
         is_admitted
     }
 
-    pub(crate) fn on_large_sent(&mut self, now: Duration, request: (MemberIncarnation, First)) {
+    pub(crate) fn on_large_sent(&mut self, now: Duration, request: Request) {
         self.large.push((request, now));
     }
 

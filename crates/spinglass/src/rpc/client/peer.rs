@@ -9,7 +9,7 @@ use spinglass_core::{Instant, Prng};
 use super::CallId;
 use crate::rpc::channel::Channel;
 use crate::rpc::directory::{Advert, Entry};
-use crate::rpc::endpoint::Cx;
+use crate::rpc::endpoint::{Cx, Header};
 use crate::rpc::wire::{Body, Kind};
 
 /// The interval of liveness pings to a worker's member while it has unfinished jobs from this
@@ -154,7 +154,9 @@ impl Peer {
             self.channel.send(0, Body::Ping, cx.now);
         }
         let to = (self.advert.member.id, self.advert.address);
-        cx.transmit(&mut self.channel, to, (Kind::ToServer, self.connection, self.token));
+        let header =
+            Header { kind: Kind::ToServer, connection: self.connection, token: self.token };
+        cx.transmit(&mut self.channel, to, header);
         self.channel.due().into_iter().chain(self.ping_at()).min()
     }
 }

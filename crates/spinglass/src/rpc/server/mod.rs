@@ -18,7 +18,7 @@ use self::worker::{Permit, Queued, Worker};
 use super::TIMEOUT_MAX;
 use super::channel::Channel;
 use super::directory::Entry;
-use super::endpoint::{Cx, Remote};
+use super::endpoint::{Cx, Header, Remote};
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
 
 const CONNECTIONS_MAX: usize = 8192;
@@ -419,7 +419,8 @@ impl Server {
         let mut due = self.review_queues(cx).map_or(self.sweep_at, |it| it.min(self.sweep_at));
         self.active.retain(|id| {
             let Some(it) = self.connections.get_mut(id) else { return false };
-            cx.transmit(&mut it.channel, (id.0, it.address), (Kind::ToClient, id.1, it.token));
+            let header = Header { kind: Kind::ToClient, connection: id.1, token: it.token };
+            cx.transmit(&mut it.channel, (id.0, it.address), header);
             let next = it.channel.due().filter(|_| cx.now < it.last_seen + QUIET_AFTER);
             next.map(|next| due = due.min(next)).is_some()
         });
