@@ -121,7 +121,7 @@ impl State {
         session.lag = Some(Lag::new(record, since_ms));
     }
 
-    /// Makes a session here read again from positions that this agent has passed.
+    /// Makes a session here read again from earlier positions.
     pub(super) fn rewind(&mut self, client: ClientKey, positions: Positions) {
         self.seal_batch();
         let Some(session) = self.sessions.get_mut(client) else { return };
@@ -129,9 +129,12 @@ impl State {
         for (run, first) in positions {
             let next = record.next.entry(run).or_insert(first);
             *next = (*next).min(first);
+            // This agent may have yet to deliver some of them, which the session must not skip.
+            session.ahead.insert(run, *next);
         }
         session.lag = Some(Lag::new(record, i64::MIN));
         session.changed.mark();
+        self.expect_positions(client);
         self.read_on(client);
     }
 
