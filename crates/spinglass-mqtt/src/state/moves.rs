@@ -144,6 +144,7 @@ impl State {
             copy.is_current = session.standing == Standing::Current;
             self.absorb_shared_messages(client);
             self.yield_session(client);
+            self.spill_for_copy(client);
             let checkpoint = self.checkpoint();
             self.announce(client, &checkpoint);
             if let Some(session) = self.sessions.get_mut(client) {

@@ -31,6 +31,8 @@ const SEGMENT_BYTES: usize = 2 * CHUNK_BYTES;
 /// When one queue of a user has a whole chunk too much, those with this much go along. Queues with
 /// the same messages then reach their next chunks together, and share segments.
 const COMPANION_BYTES_MIN: usize = CHUNK_BYTES / 16;
+/// The part of a queue that travels in the copy of its session. A short rest goes along.
+const COPIED_BYTES: usize = 128 << 10;
 /// While all queues take more memory than this, they keep only a little, or nothing if their client
 /// is away. They must have a few messages, which take more memory than a chunk does.
 const PRESSURE_BYTES: usize = 96 << 20;
@@ -298,6 +300,22 @@ impl State {
             self.spool.add_segments(writer, &user);
         }
         self.spool.saved_memory = self.sessions.memory().total();
+    }
+
+    /// Turns most of a session's queue into chunks before it is copied. Its client waits for the
+    /// copy, which must therefore be quick on a slow link too.
+    pub(super) fn spill_for_copy(&mut self, client: ClientKey) {
+        let Some(session) = self.sessions.get_mut(client) else { return };
+        // A stopping agent could not serve the chunks.
+        if self.spool.is_usable
+            && !self.own.is_stopping
+            && session.queue.has_disk_room()
+            && session.queue.excess_bytes(COPIED_BYTES) >= COPIED_BYTES
+        {
+            let (mut writer, last_id) = (SegmentWriter::default(), &mut self.spool.last_id);
+            session.queue.spill(COPIED_BYTES, |chunk, it| writer.store(client, chunk, it, last_id));
+            self.spool.add_segments(writer, session.queue.disk_account());
+        }
     }
 
     /// Returns the changes that go with the sessions as they are now. They stay due until the host
