@@ -11,6 +11,7 @@
 //! After an outage the multicast repairs scattered batches. A fetch names all holes between them,
 //! since a round trip for each would leave the link idle.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::State;
@@ -62,6 +63,8 @@ pub(super) struct Attempts {
     /// Whether the publishing agent has confirmed that it lost the missing messages in a restart.
     is_lost_at_origin: bool,
     is_evicted_elsewhere: bool,
+    /// The holders that have answered that they lack the messages, and do not expect them.
+    lacking: BTreeSet<AgentId>,
 }
 
 impl Attempts {
@@ -126,11 +129,19 @@ impl State {
 
     /// Whether all agents have been asked in vain for messages that precede the rest of a stream.
     pub(super) fn is_stuck(&self, run: RunId) -> bool {
-        let mut behind =
-            self.inbound.streams.range((run.0, 0)..=run).filter(|(_, it)| it.is_behind());
+        let Some((blocker, stream)) = self.blocker_of(run) else { return false };
         // A starting agent has yet to hear of the holders.
-        let holders = |run| self.holders(run).len().max(self.is_starting().into());
-        behind.any(|(run, it)| it.attempts.failures >= holders(*run))
+        stream.attempts.failures >= self.holders(blocker).len().max(self.is_starting().into())
+    }
+
+    /// Whether the messages that precede the rest of a stream will probably come, although calls
+    /// for them may have failed: a holder has yet to answer, or their agent is expected back.
+    pub(super) fn may_be_supplied(&self, run: RunId) -> bool {
+        let Some((blocker, stream)) = self.blocker_of(run) else { return false };
+        let is_undecided = |holder: &AgentId| {
+            self.has_answered(*holder) && !stream.attempts.lacking.contains(holder)
+        };
+        self.is_expected_back(blocker.0) || self.holders(blocker).iter().any(is_undecided)
     }
 
     pub(super) fn watch_streams(&mut self) {
@@ -264,6 +275,13 @@ impl State {
         may_publish: &dyn Fn(&str) -> bool,
     ) {
         let is_pending = page.as_ref().is_some_and(|it| it.is_pending);
+        if page.is_some()
+            && !is_pending
+            && let Some(stream) = self.inbound.streams.get_mut(&fetch.run)
+        {
+            // Any progress resets this.
+            stream.attempts.lacking.insert(holder);
+        }
         match page.and_then(|page| self.apply_page(holder, fetch, page, may_publish)) {
             Some(()) => {
                 self.inbound

@@ -333,7 +333,7 @@ impl State {
     }
 
     /// Whether a message has yet to be delivered or given up. Starts to fetch it if so.
-    fn is_missing(&mut self, (run, sequence): MessageId) -> bool {
+    pub(super) fn is_missing(&mut self, (run, sequence): MessageId) -> bool {
         let stream = self.extend_stream(run, sequence.saturating_add(1));
         stream.is_some_and(|it| it.next <= Some(sequence))
     }
@@ -343,11 +343,12 @@ impl State {
         self.is_missing(id) && !self.is_stuck(run)
     }
 
-    /// Whether later messages of its publisher must wait for a message: it is coming, or its agent
-    /// will probably supply it after a restart or a congestion.
+    /// Whether later messages of its publisher must wait for a message: it is coming, or will
+    /// probably be supplied after a restart or a congestion.
     pub(super) fn is_awaited(&mut self, id: MessageId) -> bool {
         let (run @ (agent, _), _) = id;
-        self.is_missing(id) && (!self.is_stuck(run) || self.is_expected_back(agent))
+        self.is_missing(id)
+            && (!self.is_stuck(run) || self.may_be_supplied(run) || self.is_expected_back(agent))
     }
 }
 

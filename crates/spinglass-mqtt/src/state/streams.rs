@@ -8,14 +8,14 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
-use super::State;
 use super::account::{Account, Charge};
 use super::backfills::Backfills;
 use super::cache::Batch;
-use super::catch_up::Attempts;
+use super::catch_up::{Attempts, ORPHANED_TICKS_MAX};
 use super::copies::Copies;
 use super::publish::Origin;
 use super::queue::{Held, Queued};
+use super::{State, TICK_MS};
 use crate::Message;
 use crate::alarms::Problem;
 use crate::protocol::batch::{BatchWriter, Content, Numbered};
@@ -220,15 +220,48 @@ impl State {
     }
 
     /// Whether the first batch of a stream waits for a message of another stream.
-    fn awaits_predecessor(&mut self, run: RunId) -> Option<()> {
-        loop {
-            let id =
-                self.inbound.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.pop()?;
-            if id.0 != run && self.is_awaited(id) {
-                self.inbound.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.push(id);
-                return Some(());
+    fn awaits_predecessor(&mut self, run: RunId) -> bool {
+        while let Some(id) = self.first_batch(run).and_then(|it| it.after.last().copied()) {
+            if id.0 != run && (self.is_awaited(id) || self.is_missing(id) && self.is_stranded(run))
+            {
+                return true;
+            }
+            if let Some(batch) = self.first_batch(run) {
+                batch.after.pop();
             }
         }
+        false
+    }
+
+    fn first_batch(&mut self, run: RunId) -> Option<&mut Pending> {
+        self.inbound.streams.get_mut(&run)?.pending.values_mut().next()
+    }
+
+    /// Whether the first batch of a stream is from an agent that is out of reach, and may return.
+    /// That agent has had the batch's predecessors, so they are not lost: this one may be cut off.
+    fn is_stranded(&self, run @ (agent, _): RunId) -> bool {
+        let first = self.inbound.streams.get(&run).and_then(|it| it.pending.values().next());
+        first.is_some_and(|it| self.clock.age(it.batch.published_ms) < ORPHANED_TICKS_MAX * TICK_MS)
+            && self.living_runs().all(|(other, _)| other != agent)
+    }
+
+    /// Returns the stream whose missing messages hold up `run`: that one, an earlier run of its
+    /// agent, or one that has a predecessor of their batches.
+    pub(super) fn blocker_of(&self, mut run: RunId) -> Option<(RunId, &Stream)> {
+        let streams = &self.inbound.streams;
+        let mut blocker = None;
+        // Only a faulty agent names predecessors in a circle.
+        for _ in 0..streams.len() {
+            let (first, stream) = streams.range((run.0, 0)..=run).find(|(_, it)| it.is_behind())?;
+            blocker = Some((*first, stream));
+            let next =
+                stream.pending.values().next().filter(|it| Some(it.batch.first) <= stream.next);
+            match next.and_then(|it| it.after.last()) {
+                Some(&(other, sequence)) if self.position(other) <= sequence => run = other,
+                _ => break,
+            }
+        }
+        blocker
     }
 
     /// Delivers the next in-order message from another agent's stream, if one is ready. Returns its
@@ -247,7 +280,7 @@ impl State {
         let stream = self.inbound.streams.get(&run)?;
         let (&first, Pending { is_begun, .. }) = stream.pending.first_key_value()?;
         let is_held = !is_begun && self.is_blocked(run);
-        if is_held || stream.next < Some(first) || self.awaits_predecessor(run).is_some() {
+        if is_held || stream.next < Some(first) || self.awaits_predecessor(run) {
             return None;
         }
         self.routing.reset_fan_out();

@@ -1,11 +1,13 @@
 //! Publishers that move while an agent restarts, or while its messages wait for a slow link.
 
 use super::world::{Network, Setup, World};
-use crate::Connect;
+use super::{all_of, padded};
+use crate::protocol::codec::Codec as _;
 use crate::protocol::wire::client_key;
 use crate::state::catch_up::{NOTICE_TICKS, PATIENCE_TICKS};
 use crate::state::tests::{connect, message, persistent, subscribe};
 use crate::state::{Answer, TICK_MS};
+use crate::{Connect, Message};
 
 fn switch() -> Connect {
     Connect { clean_start: true, ..connect("switch") }
@@ -150,4 +152,76 @@ fn a_stopping_agent_announces_also_the_messages_that_it_has_not_sent() {
     state.stop();
     assert_eq!(state.outbox.sent_messages(), 0);
     assert_eq!(state.fleet.heartbeat.as_ref().map(|it| it.status.sent), Some(1));
+}
+
+#[test]
+fn an_agent_that_is_cut_off_delivers_no_message_before_those_that_it_lacks() {
+    // With a neighbour, the cut-off agent still has someone to ask.
+    for regions in [&[0, 0, 1][..], &[0, 0, 1, 1]] {
+        let mut world = World::with(1, Setup { regions: regions.into(), ..Setup::new(0) });
+        world.run(15_000);
+        world.publish_as_switch(0, &[("t", "open")]);
+        world.write(0);
+        // Only the first agent's neighbour gets that message.
+        for machine in &mut world.machines[2..] {
+            machine.side = 1;
+        }
+        world.repair_ms = 500;
+        world.run(1_000);
+        world.publish_as_switch(1, &[("t", "close")]);
+        let state = &mut world.process(1).state;
+        let batches = Vec::from_iter(std::iter::from_fn(|| state.take_batch()));
+        for (region, batch) in batches {
+            world.process(1).state.outbox.on_sent(region);
+            if region == 1 {
+                world.process(2).state.receive_batch(1, &batch, &|_| true);
+            }
+        }
+        world.run(400_000);
+        assert!(world.payloads(2).is_empty());
+        // The agents come back one by one.
+        world.machines[1].side = 1;
+        world.machines[1].network = Network::Congested;
+        world.run(20_000);
+        world.machines[1].network = Network::Free;
+        world.heal();
+        assert_eq!(world.payloads(2), ["open", "close"]);
+    }
+}
+
+#[test]
+fn a_session_with_a_long_queue_is_admitted_before_most_of_that_has_moved() {
+    let mut world = World::with(1, Setup::unobserved(&[0, 1]));
+    let link = world.open_session(0, "device", "t");
+    world.process(0).state.disconnect(&link, 0);
+    for number in 0..400 {
+        world.publish(0, Message { qos: 1, ..message("t", &padded(number, 10_000)) });
+    }
+    world.run(1_000);
+    let epoch = world.process(1).state.next_connection(link.client);
+    let copy = world.copy(1, 0, link.client, epoch).unwrap().copy;
+    assert!(copy.to_bytes().len() < 300_000);
+    let link = world.resume(1, "device");
+    assert_eq!(world.receive_numbers(1, &link), all_of(0..400));
+}
+
+#[test]
+fn a_session_that_gives_up_its_chunks_gets_their_messages_also_at_an_agent_that_is_behind() {
+    let mut world = World::new(1, 2);
+    let link = world.open_session(0, "device", "t");
+    world.process(0).state.disconnect(&link, 0);
+    world.machines[0].network = Network::Congested;
+    for number in 0..400 {
+        world.publish(0, Message { qos: 1, ..message("t", &padded(number, 10_000)) });
+    }
+    world.run(1_000);
+    let link = world.try_resume(1, "device").unwrap();
+    world.machines[0].side = 1;
+    world.run(10_000);
+    let (mut numbers, _) = world.receive_numbers(1, &link);
+    world.run(2 * PATIENCE_TICKS * TICK_MS);
+    world.machines[0].network = Network::Free;
+    world.heal();
+    numbers.extend(world.receive_numbers(1, &link).0);
+    assert_eq!(numbers, Vec::from_iter(0..400));
 }

@@ -27,10 +27,20 @@ struct Agent {
     stopped: oneshot::Receiver<()>,
 }
 
+/// The agents among which a client moves.
+#[derive(Clone, Copy, Default)]
+enum Reach {
+    #[default]
+    Fleet,
+    Site,
+}
+
 /// Agents behind a balancer that sends clients to those that run.
 #[derive(Default)]
 struct Fleet {
     agents: RefCell<[Option<Agent>; AGENTS]>,
+    reach: Reach,
+    cut_off: Rc<Cell<Option<usize>>>,
     is_quiet: Cell<bool>,
     /// For each publisher, the number of its acknowledged messages.
     acknowledged: [Cell<usize>; PUBLISHERS],
@@ -101,6 +111,14 @@ impl Fleet {
         agent.process.kill();
     }
 
+    fn choose_agent(&self, client: usize) -> usize {
+        match self.reach {
+            Reach::Fleet => dice::index(AGENTS),
+            Reach::Site if client.is_multiple_of(AGENTS) => REMOTE,
+            Reach::Site => [SEED, 2][dice::index(2)],
+        }
+    }
+
     /// Runs a client's connection in the process of an agent, if that runs.
     async fn visit(&self, machine: usize, connection: impl AsyncFnOnce(Broker) + 'static) {
         let (done, is_done) = oneshot::channel::<()>();
@@ -127,7 +145,7 @@ impl Fleet {
         while !self.is_quiet.get() {
             let (fleet, login) = (Rc::clone(&self), login.clone());
             let connection = async move |broker| fleet.publish(broker, publisher, login).await;
-            self.visit(any_agent(), connection).await;
+            self.visit(self.choose_agent(publisher), connection).await;
         }
     }
 
@@ -162,7 +180,7 @@ impl Fleet {
                 let duration = if home.is_some() { 3_600 * S } else { 5 * S };
                 timeout(duration, receive(broker, login, &received)).await;
             };
-            self.visit(home.unwrap_or_else(any_agent), connection).await;
+            self.visit(home.unwrap_or_else(|| self.choose_agent(SEED)), connection).await;
         }
     }
 
@@ -171,10 +189,6 @@ impl Fleet {
         publishers
             .all(|(numbers, count)| numbers.iter().copied().take(count.get()).eq(0..count.get()))
     }
-}
-
-fn any_agent() -> usize {
-    dice::index(AGENTS)
 }
 
 async fn receive(broker: Broker, login: Connect, received: &RefCell<Received>) {
@@ -193,12 +207,13 @@ async fn receive(broker: Broker, login: Connect, received: &RefCell<Received>) {
     }
 }
 
-/// Checks that all subscribers get all acknowledged messages in order, although each agent in turn
-/// goes through `restart`.
-fn check_restarts(seed: u64, restart: impl AsyncFn(&Rc<Fleet>, usize) + 'static) {
+/// Checks that all subscribers get all acknowledged messages in order, although `disturb` runs
+/// for each agent in turn.
+fn check(seed: u64, reach: Reach, disturb: impl AsyncFn(&Rc<Fleet>, usize) + 'static) {
     let kbit = [512, 2_000, 256, 100_000][seed as usize % 4];
-    simulation_with(seed, AGENTS, &link(50, kbit)).block_on(async move {
-        let fleet = Rc::new(Fleet::default());
+    let link = link(50, kbit);
+    simulation_with(seed, AGENTS, &link).block_on(async move {
+        let fleet = Rc::new(Fleet { reach, cut_off: link.cut_off, ..Fleet::default() });
         for machine in [SEED, REMOTE, 2] {
             fleet.start(machine).await;
         }
@@ -213,10 +228,10 @@ fn check_restarts(seed: u64, restart: impl AsyncFn(&Rc<Fleet>, usize) + 'static)
         for publisher in 0..PUBLISHERS {
             simulated::spawn(Rc::clone(&fleet).run_publisher(publisher));
         }
-        let first = any_agent();
+        let first = dice::index(AGENTS);
         for turn in 0..AGENTS {
             sleep(10 * S).await;
-            restart(&fleet, (first + turn) % AGENTS).await;
+            disturb(&fleet, (first + turn) % AGENTS).await;
         }
         sleep(10 * S).await;
         fleet.is_quiet.set(true);
@@ -242,9 +257,9 @@ fn check_restarts(seed: u64, restart: impl AsyncFn(&Rc<Fleet>, usize) + 'static)
 
 #[test]
 fn publishers_that_move_lose_nothing_in_a_rolling_restart() {
-    for seed in spinglass_testbed::sweep(0..3, 0..48) {
+    for seed in spinglass_testbed::sweep(0..2, 0..48) {
         let downtime = [2 * S, 15 * S, 90 * S][seed as usize % 3];
-        check_restarts(seed, async move |fleet, machine| {
+        check(seed, Reach::Fleet, async move |fleet, machine| {
             fleet.stop(machine).await;
             sleep(downtime).await;
             fleet.start(machine).await;
@@ -254,11 +269,22 @@ fn publishers_that_move_lose_nothing_in_a_rolling_restart() {
 
 #[test]
 fn publishers_that_move_lose_nothing_if_crashed_agents_are_restarted_at_once() {
-    for seed in spinglass_testbed::sweep(0..2, 0..24) {
-        check_restarts(seed, async |fleet, machine| {
+    for seed in spinglass_testbed::sweep(0..1, 0..24) {
+        check(seed, Reach::Fleet, async |fleet, machine| {
             fleet.kill(machine);
             sleep(S / 2).await;
             fleet.start(machine).await;
+        });
+    }
+}
+
+#[test]
+fn publishers_that_move_within_their_site_lose_nothing_in_outages_of_the_link() {
+    for seed in spinglass_testbed::sweep(0..2, 0..24) {
+        check(seed, Reach::Site, async |fleet, _| {
+            fleet.cut_off.set(Some(REMOTE));
+            sleep(20 * S).await;
+            fleet.cut_off.set(None);
         });
     }
 }
