@@ -113,7 +113,9 @@ async fn serve_one(
     positions: Option<Arc<Positions>>,
 ) {
     let keys = handler.position_keys();
-    if let Some(positions) = &positions {
+    if handler.is_once
+        && let Some(positions) = &positions
+    {
         for key in keys.values() {
             once::skip_forgotten_runs(&handler.command, key, positions, &store).await;
         }
