@@ -27,7 +27,7 @@ const TIME_MAX: Duration = Duration::from_secs(8);
 /// The maximum number of sessions per handover call. They are copied concurrently and saved in one
 /// disk write.
 const BATCH_MAX: usize = 2048;
-/// The maximum number of last messages in one call: about 20 KiB.
+/// The maximum number of last messages in one call: about 20 KiB. Further calls take the rest.
 const LAST_MESSAGES_MAX: usize = 512;
 /// The straggler threshold for session handover. A batch of sessions that is still unconfirmed
 /// after this multiple of an idle agent's last call duration is offered to that agent too.
@@ -101,7 +101,7 @@ impl Host {
         if timeout(TIME_MAX, join_all(calls)).await.is_none() {
             tracing::warn!(
                 "other agents have not confirmed the last messages of all MQTT clients in time: \
-                 those that have not reached them may become a gap"
+                 start this agent again at once, or those that are unsent may become a gap"
             );
         }
     }

@@ -254,6 +254,7 @@ impl State {
 
     /// Returns a digest of the agents at which clients can publish, as far as this one knows.
     pub(super) fn agents_digest(&self) -> u64 {
+        // Each term is one more than the id, so that an agent with the id 0 counts too.
         let own = if self.own.is_stopping { 0 } else { self.agent.wrapping_add(1) };
         self.staying_agents().iter().fold(own, |sum, it| sum.wrapping_add(it.wrapping_add(1)))
     }

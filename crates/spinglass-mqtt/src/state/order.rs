@@ -138,11 +138,10 @@ impl Publishers {
     /// Records a message that an earlier run has published after its last save.
     pub(super) fn recover(&mut self, author: Author, topic: &str, id: MessageId) {
         let key = key(author.client, topic);
-        let mut inherited =
-            self.inherited.range((key, (author.connection, MessageId::default()))..);
-        if inherited.next().is_none_or(|(other, (connection, _))| {
-            (*other, *connection) != (key, author.connection)
-        }) {
+        let at = |connection| (key, (connection, MessageId::default()));
+        let of_connection = at(author.connection)..at(author.connection.saturating_add(1));
+        // Only a connection's first message on a topic is kept.
+        if self.inherited.range(of_connection).next().is_none() {
             self.inherit(vec![(key, (author.connection, id))]);
         }
     }
